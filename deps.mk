@@ -177,7 +177,7 @@ ROOM_service/recovery    := core replication access matching audit enrolment
 ROOM_service/endpoints   := core replication access matching cases
 
 DEPS_daemon := base passport conf pack keys db changes gallery writer sharedlog policy worker \
-               service net score metrics alerts console audit backup dump fsck client
+               service net score metrics alerts console audit backup dump fsck client wire
 
 DEPS_launch := base client wire
 LIBS_launch := -ljansson

@@ -19,6 +19,7 @@
 #include "biomatch/v1/audit.pb-c.h"
 #include "biomatch/v1/enrolment_service.pb-c.h"
 #include "biomatch/v1/matching_service.pb-c.h"
+#include "net/wire/typed.h"
 
 /* Documented in biomatch(1): scripts rely on them. */
 enum exit_code {
@@ -118,10 +119,10 @@ int cli_open(struct cli *cli) BM_MUST_CHECK;
 void cli_close(struct cli *cli);
 struct biomatch_options cli_client_options(const struct options *options);
 
-/* A method of the service. */
+/* A method of the service. Its initialiser begins with WIRE_RPC. */
 struct method {
 	const char *path;
-	const ProtobufCMessageDescriptor *reply;
+	const ProtobufCMessageDescriptor *request, *reply;
 	bool missing_is_no; /* NOT_FOUND is an answer: EXIT_NO */
 };
 /* Sets a text field of a request, if it has one of this name. */

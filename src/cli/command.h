@@ -54,7 +54,6 @@ extern const int option_end_key;
 /* A command that is one call of the service. */
 struct call {
 	struct method method;
-	const ProtobufCMessageDescriptor *request;
 	/* The fields that they fill, in order; NULL after the last. */
 	const char *arguments[CALL_ARGUMENTS];
 	void (*print)(const ProtobufCMessage *reply);

@@ -4,6 +4,7 @@
 
 #include "base/embed.h"
 #include "base/officers_page.h"
+#include "net/wire/typed.h"
 
 #define SCRIPTS(X)         X(calls) OFFICERS_MODULES(X)
 #define EMBED_SCRIPT(name) EMBED(name##_js, "src/daemon/officers/" #name ".js");
@@ -52,25 +53,25 @@ bool officers_may_call(const char *path, size_t *max_message)
 {
 	/* A path that ends with a slash stands for all RPCs of its service. */
 	static const char *const needed[] = {
-		"/biomatch.v1.CaseService/",
-		"/biomatch.v1.OfficerService/",
-		"/biomatch.v1.EnrolmentService/GetSubject",
-		"/biomatch.v1.EnrolmentService/GetImage",
-		"/biomatch.v1.EnrolmentService/ListSubjects",
-		"/biomatch.v1.EnrolmentService/FindErasures",
-		"/biomatch.v1.EnrolmentService/MergeSubjects",
-		"/biomatch.v1.EnrolmentService/MoveEncounter",
-		"/biomatch.v1.EnrolmentService/DeleteEncounter",
-		"/biomatch.v1.EnrolmentService/DeleteSubject",
-		"/biomatch.v1.AdminService/ApproveSubjectExport",
-		"/biomatch.v1.AdminService/ExportSubject",
-		"/biomatch.v1.AdminService/ListLegalHolds",
-		"/biomatch.v1.AdminService/PlaceLegalHold",
-		"/biomatch.v1.AdminService/ReleaseLegalHold",
+		"/" WIRE_SERVICE(CaseService) "/",
+		"/" WIRE_SERVICE(OfficerService) "/",
+		WIRE_PATH(EnrolmentService, GetSubject),
+		WIRE_PATH(EnrolmentService, GetImage),
+		WIRE_PATH(EnrolmentService, ListSubjects),
+		WIRE_PATH(EnrolmentService, FindErasures),
+		WIRE_PATH(EnrolmentService, MergeSubjects),
+		WIRE_PATH(EnrolmentService, MoveEncounter),
+		WIRE_PATH(EnrolmentService, DeleteEncounter),
+		WIRE_PATH(EnrolmentService, DeleteSubject),
+		WIRE_PATH(AdminService, ApproveSubjectExport),
+		WIRE_PATH(AdminService, ExportSubject),
+		WIRE_PATH(AdminService, ListLegalHolds),
+		WIRE_PATH(AdminService, PlaceLegalHold),
+		WIRE_PATH(AdminService, ReleaseLegalHold),
 	};
 
-	if (!strcmp(path, "/biomatch.v1.EnrolmentService/Enrol") ||
-	    !strcmp(path, "/biomatch.v1.EnrolmentService/UpdateEncounter"))
+	if (!strcmp(path, WIRE_PATH(EnrolmentService, Enrol)) ||
+	    !strcmp(path, WIRE_PATH(EnrolmentService, UpdateEncounter)))
 		return true;
 	if (*max_message > OFFICERS_MESSAGE)
 		*max_message = OFFICERS_MESSAGE;

@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "base/unfinished.h"
+#include "net/wire/typed.h"
 #include "offline_store.h"
 #include "policy/galleries.h"
 #include "store/gallery/gallery.h"
@@ -18,7 +19,7 @@ static int create_record(struct db_txn *txn, const struct policy *policy,
 
 	now.seconds = change->now_ms / 1000;
 	entry.time = &now;
-	entry.operation = (char *)(uintptr_t) "biomatch.v1.AdminService/CreateGallery";
+	entry.operation = (char *)(uintptr_t)WIRE_METHOD(AdminService, CreateGallery);
 	entry.outcome = (char *)(uintptr_t) "DONE";
 	entry.policy_version = (char *)(uintptr_t)policy_version(policy);
 	entry.galleries = &name;

@@ -11,6 +11,7 @@
 #include "base/file.h"
 #include "biomatch/client.h"
 #include "biomatch/v1/admin_service.pb-c.h"
+#include "net/wire/typed.h"
 #include "offline_node.h"
 #include "service/joining.h"
 #include "store/sharedlog/probe.h"
@@ -106,7 +107,7 @@ static void transfer_print_progress(struct transfer *transfer, const char *next)
 /* If the restore has closed the pipe, it reports its own error. */
 static int transfer_take(void *ctx, const ProtobufCMessage *message)
 {
-	const Biomatch__V1__BackupResponse *part = (const void *)message;
+	const Biomatch__V1__BackupResponse *part = WIRE_AS(BackupResponse, message);
 	struct transfer *transfer = ctx;
 
 	if (file_write_full(transfer->pipe[1], part->data.data, part->data.len))
@@ -132,8 +133,7 @@ static void *transfer_receive(void *arg)
 						      (uint8_t *)transfer->public_key};
 	transfer_print_progress(transfer, "");
 	transfer->error =
-		biomatch_client_stream(transfer->client, "/biomatch.v1.AdminService/Backup",
-				       &request.base, &biomatch__v1__backup_response__descriptor,
+		biomatch_client_stream(transfer->client, WIRE_CALL(AdminService, Backup, &request),
 				       &stream, &transfer->arena, &transfer->status);
 	close(transfer->pipe[1]);
 	return NULL;

@@ -17,6 +17,7 @@
 #include "base/conf/table.h"
 #include "biomatch/client.h"
 #include "biomatch/error.h"
+#include "net/wire/typed.h"
 #include "options.gen.h"
 
 #define ENDPOINT_MESSAGE_LEN 512
@@ -50,17 +51,11 @@ struct endpoint_service {
 	ENDPOINT_SERVICE_FIELDS;
 };
 
+/* Its initialiser is WIRE_RPC. */
 struct endpoint_method {
 	const char *path;
 	const ProtobufCMessageDescriptor *request, *reply;
 };
-
-/* A method by its service, its name and that of its messages. */
-#define ENDPOINT_METHOD(service, name, message)                                                    \
-	{                                                                                          \
-		"/biomatch.v1." service "/" name, &biomatch__v1__##message##_request__descriptor,  \
-			&biomatch__v1__##message##_response__descriptor                            \
-	}
 
 /* As biomatch_client_open; what is wrong is in the log. */
 int endpoint_connect(const struct endpoint_service *service,

@@ -2,6 +2,7 @@
 
 #include "biomatch/v1/enrolment_service.pb-c.h"
 #include "endpoint.h"
+#include "net/wire/typed.h"
 
 void endpoint_set(ProtobufCMessage *request, const char *name, const char *text)
 {
@@ -26,7 +27,7 @@ const char *endpoint_reason(int reason)
 
 int endpoint_enrol_reason(const ProtobufCMessage *reply)
 {
-	const Biomatch__V1__EnrolResponse *made = (const void *)reply;
+	const Biomatch__V1__EnrolResponse *made = WIRE_AS(EnrolResponse, reply);
 
 	return made->outcome == BIOMATCH__V1__ENROL_OUTCOME__ENROL_OUTCOME_DUPLICATE
 		       ? BIOMATCH__V1__REASON__REASON_DUPLICATE

@@ -17,11 +17,9 @@
 /* Entries that one call deletes: decisions wait for a millisecond or two. */
 #define PRUNED_AT_ONCE 250
 
-const struct method audit_export_method = {"/biomatch.v1.AdminService/ExportAudit",
-					   &biomatch__v1__export_audit_response__descriptor, false};
+const struct method audit_export_method = {WIRE_RPC(AdminService, ExportAudit)};
 
-static const struct method prune_method = {"/biomatch.v1.AdminService/PruneAudit",
-					   &biomatch__v1__prune_audit_response__descriptor, false};
+static const struct method prune_method = {WIRE_RPC(AdminService, PruneAudit)};
 
 /* The entries of an export; first and next are 0 until the service has reported its oldest. */
 struct range {
@@ -117,8 +115,8 @@ static int audit_export_entries(struct cli *cli, FILE *file, struct range *range
 		request.first = range->next;
 		result = cli_call(cli, &audit_export_method, &request.base, &reply);
 		if (!result)
-			result = audit_add_page(
-				cli, file, (const Biomatch__V1__ExportAuditResponse *)reply, range);
+			result = audit_add_page(cli, file, WIRE_AS(ExportAuditResponse, reply),
+						range);
 		/* A long log does not fit into the memory of one reply. */
 		arena_reset(&cli->arena);
 	}
@@ -219,7 +217,7 @@ int audit_prune_before(struct cli *cli, const struct audit_receipt *head, uint64
 			result = cli_call(cli, &prune_method, &request.base, &reply);
 		if (result)
 			return result;
-		response = (const Biomatch__V1__PruneAuditResponse *)reply;
+		response = WIRE_AS(PruneAuditResponse, reply);
 		*pruned += response->pruned;
 		left = response->left;
 		arena_reset(&cli->arena);
@@ -309,8 +307,7 @@ int run_audit_show(struct cli *cli)
 	return result;
 }
 
-const struct method audit_query_method = {"/biomatch.v1.AdminService/QueryAudit",
-					  &biomatch__v1__query_audit_response__descriptor, false};
+const struct method audit_query_method = {WIRE_RPC(AdminService, QueryAudit)};
 
 static void audit_fill_query(struct options *o, Biomatch__V1__QueryAuditRequest *request,
 			     Google__Protobuf__Timestamp times[2])
@@ -388,7 +385,7 @@ int run_audit_query(struct cli *cli)
 		result = cli_call(cli, &audit_query_method, &request.base, &reply);
 		if (result)
 			return result;
-		page = (const Biomatch__V1__QueryAuditResponse *)reply;
+		page = WIRE_AS(QueryAuditResponse, reply);
 		result = audit_show_page(cli, page, &shown);
 		print_coverage(cli, page->coverage);
 		request.first = page->next;

@@ -50,7 +50,7 @@ static int archiving_fetch(struct cli *cli, uint64_t first, bool begins,
 	request.with_id_rules = begins;
 	arena_reset(&cli->arena);
 	result = cli_call(cli, &audit_export_method, &request.base, &reply);
-	*page = (const Biomatch__V1__ExportAuditResponse *)reply;
+	*page = WIRE_AS(ExportAuditResponse, reply);
 	if (result || (*page)->n_entries)
 		return result;
 	return audit_failf(cli, EXIT_NO, BM_EAUDITPRUNED,

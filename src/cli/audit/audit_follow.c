@@ -31,9 +31,7 @@
 /* Not an exit code: the call is worth another try. */
 #define FOLLOW_AGAIN (-1)
 
-static const struct method follow_method = {"/biomatch.v1.AdminService/FollowAudit",
-					    &biomatch__v1__follow_audit_response__descriptor,
-					    false};
+static const struct method follow_method = {WIRE_RPC(AdminService, FollowAudit)};
 
 struct follower {
 	struct cli *cli;
@@ -404,7 +402,7 @@ static int follow_pass_damage(struct follower *f, const struct biomatch_status *
 	result = cli_call(f->cli, &audit_export_method, &request.base, &reply);
 	if (result)
 		return result;
-	page = (const Biomatch__V1__ExportAuditResponse *)reply;
+	page = WIRE_AS(ExportAuditResponse, reply);
 	if (page->n_entries &&
 	    audit_is_substitute((struct bytes){page->entries[0].data, page->entries[0].len}))
 		return follow_again_from(f, request.first);
@@ -535,7 +533,7 @@ static int follow_run(struct follower *f)
 				  (unsigned)(clock_monotonic_ns() % (f->retry_ms / 2 + 1));
 			continue;
 		}
-		page = (const Biomatch__V1__FollowAuditResponse *)reply;
+		page = WIRE_AS(FollowAuditResponse, reply);
 		if (!result && page->n_entries)
 			result = follow_take_page(f, page);
 		if (result)

@@ -15,9 +15,7 @@ struct replay_write {
 	json_t *group;
 };
 
-static const struct method restores_method = {"/biomatch.v1.RecoveryService/ListRestores",
-					      &biomatch__v1__list_restores_response__descriptor,
-					      false};
+static const struct method restores_method = {WIRE_RPC(RecoveryService, ListRestores)};
 
 int replay_ask_restores(struct replay *replay, Biomatch__V1__ListRestoresRequest *request,
 			const Biomatch__V1__ListRestoresResponse **page)
@@ -27,7 +25,7 @@ int replay_ask_restores(struct replay *replay, Biomatch__V1__ListRestoresRequest
 
 	request->purpose = (char *)replay->cli->options.purpose;
 	result = cli_call(replay->cli, &restores_method, &request->base, &reply);
-	*page = (const Biomatch__V1__ListRestoresResponse *)reply;
+	*page = WIRE_AS(ListRestoresResponse, reply);
 	return result;
 }
 

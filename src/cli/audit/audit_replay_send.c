@@ -15,12 +15,8 @@
 /* The service's limit for the entries and for the handles of a call. */
 #define REPLAY_CALL_MAX 500
 
-static const struct method find_method = {"/biomatch.v1.RecoveryService/FindPseudonyms",
-					  &biomatch__v1__find_pseudonyms_response__descriptor,
-					  false};
-static const struct method repeat_method = {"/biomatch.v1.RecoveryService/RepeatErasures",
-					    &biomatch__v1__repeat_erasures_response__descriptor,
-					    false};
+static const struct method find_method = {WIRE_RPC(RecoveryService, FindPseudonyms)};
+static const struct method repeat_method = {WIRE_RPC(RecoveryService, RepeatErasures)};
 
 struct replay_subject {
 	char *gallery;
@@ -180,7 +176,7 @@ static int replay_call(struct replay_sending *s)
 	request.dry_run = cli->options.dry_run;
 	result = cli_call(cli, &repeat_method, &request.base, &reply);
 	if (!result)
-		result = replay_count(s->replay, (const void *)reply);
+		result = replay_count(s->replay, WIRE_AS(RepeatErasuresResponse, reply));
 	arena_reset(&cli->arena);
 	return result;
 }
@@ -232,7 +228,7 @@ static int replay_pass(struct replay_sending *s, char *gallery, ProtobufCBinaryD
 		arena_deinit(&held);
 		held = cli->arena;
 		arena_init(&cli->arena, held.limit);
-		page = (const Biomatch__V1__FindPseudonymsResponse *)reply;
+		page = WIRE_AS(FindPseudonymsResponse, reply);
 		for (size_t i = 0; !result && i < page->n_found; i++)
 			result = replay_take_found(s, gallery, page->found[i]);
 		if (!result && s->handles.n)

@@ -95,7 +95,7 @@ int audit_restores_query(struct cli *cli, struct audit_restores *restores,
 		result = cli_try(cli, &audit_query_method, &request.base, &reply, status);
 		if (result || status->code != GRPC_OK)
 			return result;
-		page = (const Biomatch__V1__QueryAuditResponse *)reply;
+		page = WIRE_AS(QueryAuditResponse, reply);
 		restores->pruned = page->entries_moved;
 		request.first = page->next;
 		result = audit_restores_add(cli, page->entries, page->n_entries, restores);

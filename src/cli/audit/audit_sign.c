@@ -2,9 +2,7 @@
 #include "audit.h"
 #include "net/wire/wire.h"
 
-static const struct method checkpoint_method = {
-	"/biomatch.v1.AdminService/CreateAuditCheckpoint",
-	&biomatch__v1__create_audit_checkpoint_response__descriptor, false};
+static const struct method checkpoint_method = {WIRE_RPC(AdminService, CreateAuditCheckpoint)};
 
 static const char *audit_explain_limit(const char *limited_by)
 {
@@ -66,7 +64,7 @@ int audit_sign(struct cli *cli, struct audit_signed *out)
 	result = cli_call(cli, &checkpoint_method, &request.base, &reply);
 	if (result)
 		return result;
-	response = (const Biomatch__V1__CreateAuditCheckpointResponse *)reply;
+	response = WIRE_AS(CreateAuditCheckpointResponse, reply);
 	*out = (struct audit_signed){
 		.checkpoint = {response->checkpoint.data, response->checkpoint.len},
 		.is_earlier = response->is_earlier,

@@ -93,7 +93,7 @@ int run_key_wrap(struct cli *cli)
 
 static void key_print_rotated(const ProtobufCMessage *reply)
 {
-	const Biomatch__V1__RotateGalleryResponse *r = (const void *)reply;
+	const Biomatch__V1__RotateGalleryResponse *r = WIRE_AS(RotateGalleryResponse, reply);
 
 	if (r->gallery) {
 		print_fact("key generation", "%" PRIu32, r->gallery->key_generation);
@@ -103,9 +103,7 @@ static void key_print_rotated(const ProtobufCMessage *reply)
 }
 
 const struct call key_rotate = {
-	.method = {"/biomatch.v1.AdminService/RotateGallery",
-		   &biomatch__v1__rotate_gallery_response__descriptor, true},
-	.request = &biomatch__v1__rotate_gallery_request__descriptor,
+	.method = {WIRE_RPC(AdminService, RotateGallery), .missing_is_no = true},
 	.arguments = {"name"},
 	.print = key_print_rotated,
 };

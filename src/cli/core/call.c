@@ -19,13 +19,13 @@ static int call_fill(const struct cli *cli, ProtobufCMessage *request,
 int run_call(struct cli *cli)
 {
 	const struct call *call = cli->call;
-	ProtobufCMessage *reply, *request = malloc(call->request->sizeof_message);
+	ProtobufCMessage *reply, *request = malloc(call->method.request->sizeof_message);
 	char id[REQUEST_ID_LEN + 1];
 	int result;
 
 	if (!request)
 		return cli_fail_file(cli, "make the request", BM_ENOMEM);
-	protobuf_c_message_init(call->request, request);
+	protobuf_c_message_init(call->method.request, request);
 	result = call_fill(cli, request, id);
 	if (result == EXIT_DONE)
 		result = cli_call(cli, &call->method, request, &reply);

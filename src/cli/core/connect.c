@@ -231,7 +231,8 @@ int cli_try(struct cli *cli, const struct method *method, const ProtobufCMessage
 	    ProtobufCMessage **reply, struct biomatch_status *status)
 {
 	int64_t start = clock_monotonic_ns();
-	const ProtobufCMessage *sent = connect_add_officer(cli, request);
+	const ProtobufCMessage *sent =
+		connect_add_officer(cli, wire_expect(request, method->request));
 	int error;
 
 	if (!sent)

@@ -203,7 +203,8 @@ struct folder_answer folder_ask(struct folder_worker *w, const struct method *me
 		ProtobufCMessage *reply;
 
 		arena_reset(&w->arena);
-		a.error = biomatch_client_call(w->client, method->path, request, method->reply,
+		a.error = biomatch_client_call(w->client, method->path,
+					       wire_expect(request, method->request), method->reply,
 					       w->folder->cli->options.timeout_ms, &w->arena,
 					       &reply, &a.status);
 		a.reply = reply;

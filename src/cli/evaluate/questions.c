@@ -4,15 +4,10 @@
 
 #define QUESTIONS_DAY_S INT64_C(86400)
 
-static const struct method questions_verify = {"/biomatch.v1.MatchingService/Verify",
-					       &biomatch__v1__verify_response__descriptor, false};
-static const struct method questions_compare = {"/biomatch.v1.MatchingService/Compare",
-						&biomatch__v1__compare_response__descriptor, false};
-static const struct method questions_identify = {"/biomatch.v1.MatchingService/Identify",
-						 &biomatch__v1__identify_response__descriptor,
-						 false};
-static const struct method questions_enrolment = {"/biomatch.v1.EnrolmentService/Enrol",
-						  &biomatch__v1__enrol_response__descriptor, false};
+static const struct method questions_verify = {WIRE_RPC(MatchingService, Verify)};
+static const struct method questions_compare = {WIRE_RPC(MatchingService, Compare)};
+static const struct method questions_identify = {WIRE_RPC(MatchingService, Identify)};
+static const struct method questions_enrolment = {WIRE_RPC(EnrolmentService, Enrol)};
 
 /* A capture that cannot be read is a failed try, as at a gate. Other errors skip the row. */
 static void questions_fail(const struct lot *lot, struct pair *pair,
@@ -36,8 +31,9 @@ static void questions_fail(const struct lot *lot, struct pair *pair,
 }
 
 /* Returns the reply, or NULL. pair is NULL if the call has no picture that could be at fault. */
-static const void *questions_ask(struct folder_worker *worker, const struct method *method,
-				 const ProtobufCMessage *request, struct pair *pair)
+static const ProtobufCMessage *questions_ask(struct folder_worker *worker,
+					     const struct method *method,
+					     const ProtobufCMessage *request, struct pair *pair)
 {
 	const struct folder_answer answer = folder_ask(worker, method, request);
 
@@ -121,7 +117,8 @@ void questions_enrol(struct folder_worker *worker, struct turn *turn)
 	request.gallery = (char *)RULES_PEOPLE;
 	request.subject_id = questions_name_subject(turn, subject);
 	request.encounter = &encounter;
-	reply = questions_ask(worker, &questions_enrolment, &request.base, turn->pair);
+	reply = WIRE_AS(EnrolResponse,
+			questions_ask(worker, &questions_enrolment, &request.base, turn->pair));
 	probe_free(&reference);
 	turn->on.is_enrolled = reply && !reply->reason;
 	if (!reply || !reply->reason || !lot_side(lot)->verifies)
@@ -143,7 +140,8 @@ void questions_store(struct folder_worker *worker, struct turn *turn)
 	request.request_id = request.subject_id = id;
 	request.gallery = (char *)RULES_STORED;
 	request.reference = questions_wrap(lot, turn->on.capture, &capture);
-	reply = questions_ask(worker, &questions_enrolment, &request.base, NULL);
+	reply = WIRE_AS(EnrolResponse,
+			questions_ask(worker, &questions_enrolment, &request.base, NULL));
 	if (reply && reply->reason)
 		questions_refer(lot_result(lot, turn), reply->reason, false);
 }
@@ -164,7 +162,8 @@ static bool questions_ask_verify(struct folder_worker *worker,
 	request.probe = asked->probe;
 	request.age = asked->age;
 	request.return_template = asked->return_templates;
-	reply = questions_ask(worker, &questions_verify, &request.base, pair);
+	reply = WIRE_AS(VerifyResponse,
+			questions_ask(worker, &questions_verify, &request.base, pair));
 	if (reply)
 		*out = (Biomatch__V1__CompareResponse){.decision = reply->decision,
 						       .reason = reply->reason,
@@ -186,7 +185,8 @@ static bool questions_decide(struct folder_worker *worker,
 
 	if (lot_side(lot_of(worker))->verifies)
 		return questions_ask_verify(worker, request, owner, pair, out);
-	reply = questions_ask(worker, &questions_compare, &request->base, pair);
+	reply = WIRE_AS(CompareResponse,
+			questions_ask(worker, &questions_compare, &request->base, pair));
 	if (reply)
 		*out = *reply;
 	return reply;
@@ -369,7 +369,8 @@ void questions_screen(struct folder_worker *worker, const struct turn *turn,
 	request.n_galleries = 1;
 	request.probe = questions_wrap(lot_of(worker), turn->on.capture, &capture);
 	request.filter = &filter;
-	reply = questions_ask(worker, &questions_identify, &request.base, NULL);
+	reply = WIRE_AS(IdentifyResponse,
+			questions_ask(worker, &questions_identify, &request.base, NULL));
 	for (size_t found = 0; reply && found < reply->n_candidates; found++) {
 		for (size_t i = 0; i < n; i++)
 			is_near[i] |= !strcmp(subjects[i], reply->candidates[found]->subject_id);

@@ -6,12 +6,8 @@
 
 #include "cli/command.h"
 
-static const struct method measure_method = {"/biomatch.v1.MatchingService/MeasureGallery",
-					     &biomatch__v1__measure_gallery_response__descriptor,
-					     false};
-static const struct method keep_method = {"/biomatch.v1.AdminService/KeepCalibration",
-					  &biomatch__v1__keep_calibration_response__descriptor,
-					  false};
+static const struct method measure_method = {WIRE_RPC(MatchingService, MeasureGallery)};
+static const struct method keep_method = {WIRE_RPC(AdminService, KeepCalibration)};
 
 #define MEASURED_MISSES 24
 
@@ -67,7 +63,7 @@ static int measured_measure(struct cli *cli, struct measured *m,
 		result = cli_call(cli, &measure_method, &request.base, &reply);
 		if (result)
 			return result;
-		*out = (const Biomatch__V1__MeasureGalleryResponse *)reply;
+		*out = WIRE_AS(MeasureGalleryResponse, reply);
 		if (measured_take(m, *out))
 			return cli_fail_file(cli, "keep the measurement", BM_ENOMEM);
 		if (isatty(STDERR_FILENO))
@@ -186,7 +182,7 @@ static int measured_keep(struct cli *cli, const struct measured *m, json_t **out
 	result = cli_call(cli, &keep_method, &request.base, &reply);
 	if (result)
 		return result;
-	kept = ((const Biomatch__V1__KeepCalibrationResponse *)reply)->calibration;
+	kept = WIRE_AS(KeepCalibrationResponse, reply)->calibration;
 	if (!kept)
 		return cli_fail_file(cli, "read what is kept", BM_EPROTO);
 	*out = message_json(&kept->base);

@@ -6,8 +6,7 @@
 #include "cli/core/folder.h"
 #include "cli/core/print_step.h"
 
-static const struct method identify_method = {"/biomatch.v1.MatchingService/Identify",
-					      &biomatch__v1__identify_response__descriptor, false};
+static const struct method identify_method = {WIRE_RPC(MatchingService, Identify)};
 
 static void identify_print_identified(const Biomatch__V1__IdentifyResponse *r, int64_t elapsed_us)
 {
@@ -74,7 +73,7 @@ static int identify_file(struct cli *cli)
 	capture_free(&capture);
 	if (result)
 		return result;
-	response = (const Biomatch__V1__IdentifyResponse *)reply;
+	response = WIRE_AS(IdentifyResponse, reply);
 	if (o->nearest && !response->decision)
 		return print_nearest(cli, reply, response->nearest, response->n_nearest,
 				     response->basis, response->receipt);
@@ -172,8 +171,7 @@ static void search_visit(struct folder_worker *w, const char *file)
 	a = folder_ask(w, &identify_method, &request.base);
 	probe_free(&probe);
 	if (!a.error && a.status.code == GRPC_OK) {
-		const Biomatch__V1__IdentifyResponse *r =
-			(const Biomatch__V1__IdentifyResponse *)a.reply;
+		const Biomatch__V1__IdentifyResponse *r = WIRE_AS(IdentifyResponse, a.reply);
 
 		search_record(search, file, r,
 			      r->reason ? enum_text(&biomatch__v1__reason__descriptor,

@@ -105,9 +105,7 @@ static void liveness_print(Biomatch__V1__CameraGroup *const *groups, size_t n,
 
 int run_liveness_show(struct cli *cli)
 {
-	static const struct method method = {"/biomatch.v1.LivenessService/MeasureLiveness",
-					     &biomatch__v1__measure_liveness_response__descriptor,
-					     false};
+	static const struct method method = {WIRE_RPC(LivenessService, MeasureLiveness)};
 	Biomatch__V1__MeasureLivenessRequest request = BIOMATCH__V1__MEASURE_LIVENESS_REQUEST__INIT;
 	const Biomatch__V1__MeasureLivenessResponse *answer;
 	ProtobufCMessage *reply;
@@ -118,7 +116,7 @@ int run_liveness_show(struct cli *cli)
 	result = cli_call(cli, &method, &request.base, &reply);
 	if (result || cli->options.json)
 		return result ?: print_json(reply);
-	answer = (const void *)reply;
+	answer = WIRE_AS(MeasureLivenessResponse, reply);
 	liveness_print(answer->groups, answer->n_groups, answer->list);
 	return EXIT_DONE;
 }
@@ -141,9 +139,7 @@ static int liveness_print_accepted(const struct cli *cli,
 
 int run_liveness_accept(struct cli *cli)
 {
-	static const struct method method = {"/biomatch.v1.LivenessService/AcceptLiveness",
-					     &biomatch__v1__accept_liveness_response__descriptor,
-					     false};
+	static const struct method method = {WIRE_RPC(LivenessService, AcceptLiveness)};
 	Biomatch__V1__AcceptLivenessRequest request = BIOMATCH__V1__ACCEPT_LIVENESS_REQUEST__INIT;
 	char id[REQUEST_ID_LEN + 1];
 	ProtobufCMessage *reply;
@@ -154,21 +150,20 @@ int run_liveness_accept(struct cli *cli)
 	request.force = cli->options.force;
 	if (!result)
 		result = cli_call(cli, &method, &request.base, &reply);
-	return result ?: liveness_print_accepted(cli, (const void *)reply);
+	return result ?: liveness_print_accepted(cli, WIRE_AS(AcceptLivenessResponse, reply));
 }
 
 static void liveness_print_withdrawn(const ProtobufCMessage *reply)
 {
-	const Biomatch__V1__WithdrawLivenessResponse *answer = (const void *)reply;
+	const Biomatch__V1__WithdrawLivenessResponse *answer =
+		WIRE_AS(WithdrawLivenessResponse, reply);
 
 	liveness_print(answer->groups, answer->n_groups, answer->list);
 	print_receipt(answer->receipt);
 }
 
 const struct call liveness_withdraw = {
-	.method = {"/biomatch.v1.LivenessService/WithdrawLiveness",
-		   &biomatch__v1__withdraw_liveness_response__descriptor, false},
-	.request = &biomatch__v1__withdraw_liveness_request__descriptor,
+	.method = {WIRE_RPC(LivenessService, WithdrawLiveness)},
 	.arguments = {"cameras"},
 	.print = liveness_print_withdrawn,
 };

@@ -9,17 +9,11 @@
 #include "cli/core/print_step.h"
 #include "net/wire/wire.h"
 
-static const struct method verify_method = {"/biomatch.v1.MatchingService/Verify",
-					    &biomatch__v1__verify_response__descriptor, false};
-static const struct method compare_method = {"/biomatch.v1.MatchingService/Compare",
-					     &biomatch__v1__compare_response__descriptor, false};
-static const struct method verify_document_method = {
-	"/biomatch.v1.MatchingService/VerifyDocument",
-	&biomatch__v1__verify_document_response__descriptor, false};
-static const struct method analyse_method = {"/biomatch.v1.AnalysisService/Analyse",
-					     &biomatch__v1__analyse_response__descriptor, false};
-static const struct method extract_method = {"/biomatch.v1.AnalysisService/Extract",
-					     &biomatch__v1__extract_response__descriptor, false};
+static const struct method verify_method = {WIRE_RPC(MatchingService, Verify)};
+static const struct method compare_method = {WIRE_RPC(MatchingService, Compare)};
+static const struct method verify_document_method = {WIRE_RPC(MatchingService, VerifyDocument)};
+static const struct method analyse_method = {WIRE_RPC(AnalysisService, Analyse)};
+static const struct method extract_method = {WIRE_RPC(AnalysisService, Extract)};
 
 int decision_exit(Biomatch__V1__Decision decision)
 {
@@ -87,7 +81,7 @@ int run_verify(struct cli *cli)
 	capture_free(&capture);
 	if (result)
 		return result;
-	response = (const Biomatch__V1__VerifyResponse *)reply;
+	response = WIRE_AS(VerifyResponse, reply);
 	result = decision_exit(response->decision);
 	if (!cli->options.json)
 		match_print_verified(response, cli->elapsed_us);
@@ -143,7 +137,7 @@ int run_compare(struct cli *cli)
 	probe_free(&reference);
 	if (result)
 		return result;
-	response = (const Biomatch__V1__CompareResponse *)reply;
+	response = WIRE_AS(CompareResponse, reply);
 	result = decision_exit(response->decision);
 	if (!cli->options.json)
 		match_print_compared(response, cli->elapsed_us);
@@ -172,7 +166,7 @@ static int match_document_exit(const Biomatch__V1__VerifyDocumentResponse *respo
 
 static int match_print_verified_document(const struct cli *cli, const ProtobufCMessage *reply)
 {
-	const Biomatch__V1__VerifyDocumentResponse *r = (const void *)reply;
+	const Biomatch__V1__VerifyDocumentResponse *r = WIRE_AS(VerifyDocumentResponse, reply);
 
 	if (!r->document || !r->face)
 		return EXIT_REFER;
@@ -327,7 +321,7 @@ int run_analyse(struct cli *cli)
 	probe_free(&probe);
 	if (result)
 		return result;
-	response = (const Biomatch__V1__AnalyseResponse *)reply;
+	response = WIRE_AS(AnalyseResponse, reply);
 	result = match_write_portrait(cli, response);
 	if (result)
 		return result;
@@ -394,7 +388,7 @@ int run_extract(struct cli *cli)
 	probe_free(&probe);
 	if (result)
 		return result;
-	response = (const Biomatch__V1__ExtractResponse *)reply;
+	response = WIRE_AS(ExtractResponse, reply);
 	result = template_write(cli, cli->options.args[1], response->template_);
 	if (result)
 		return result;

@@ -11,8 +11,8 @@
 
 #define ALIKE_WIRE(name) BIOMATCH__V1__LIKENESS__LIKENESS_##name
 
-static const struct method alike_method = {"/biomatch.v1.EnrolmentService/CompareFiles",
-					   &biomatch__v1__compare_files_response__descriptor, true};
+static const struct method alike_method = {WIRE_RPC(EnrolmentService, CompareFiles),
+					   .missing_is_no = true};
 
 struct alike_file {
 	struct item *item;
@@ -79,7 +79,7 @@ static void alike_compare_blocks(struct alike_run *run, size_t one, size_t other
 		folder_give_up(run->worker, &a);
 		return;
 	}
-	r = (const void *)a.reply;
+	r = WIRE_AS(CompareFilesResponse, a.reply);
 	if (r->likenesses.len != rows * columns) {
 		folder_stop_file(run->worker->folder, "compare the files", BM_EPROTO);
 		return;

@@ -51,7 +51,7 @@ static void enrol_print_enrolled(const Biomatch__V1__EnrolResponse *r, int64_t e
 
 static int enrol_print(const struct cli *cli, const ProtobufCMessage *reply)
 {
-	const Biomatch__V1__EnrolResponse *r = (const Biomatch__V1__EnrolResponse *)reply;
+	const Biomatch__V1__EnrolResponse *r = WIRE_AS(EnrolResponse, reply);
 
 	if (!cli->options.json)
 		enrol_print_enrolled(r, cli->elapsed_us);
@@ -79,11 +79,10 @@ static enum enrol_next enrol_after_case(struct cli *cli, const Biomatch__V1__Enr
 	request.purpose = (char *)(uintptr_t)cli->options.purpose;
 	request.case_id = r->case_id;
 	request.wait_ms = 1;
-	if (!biomatch_client_call(cli->client, "/biomatch.v1.CaseService/AwaitCase", &request.base,
-				  &biomatch__v1__await_case_response__descriptor,
+	if (!biomatch_client_call(cli->client, WIRE_CALL(CaseService, AwaitCase, &request),
 				  cli->options.timeout_ms, &cli->arena, &reply, &status) &&
 	    status.code == GRPC_OK)
-		verdict = (const void *)reply;
+		verdict = WIRE_AS(AwaitCaseResponse, reply);
 	if (verdict && !verdict->finding)
 		return ENROL_PRINT;
 	if (verdict && verdict->write)
@@ -99,7 +98,7 @@ static enum enrol_next enrol_after_case(struct cli *cli, const Biomatch__V1__Enr
 static enum enrol_next enrol_after_answer(struct cli *cli, const ProtobufCMessage *reply,
 					  const struct biomatch_status *status)
 {
-	const Biomatch__V1__EnrolResponse *r = (const Biomatch__V1__EnrolResponse *)reply;
+	const Biomatch__V1__EnrolResponse *r = WIRE_AS(EnrolResponse, reply);
 
 	if (status->code != GRPC_OK)
 		return !strcmp(status->reason, bm_error_reason(BM_EERASED)) ? ENROL_SEND_NAMED

@@ -1,8 +1,7 @@
 /* The request of enrol, for one file and for a folder. */
 #include "cli/cli.h"
 
-const struct method enrol_method = {"/biomatch.v1.EnrolmentService/Enrol",
-				    &biomatch__v1__enrol_response__descriptor, false};
+const struct method enrol_method = {WIRE_RPC(EnrolmentService, Enrol)};
 
 void enrolment_init(struct enrolment *e, const struct options *o, const char *subject,
 		    struct probe *probe)

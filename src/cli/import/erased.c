@@ -7,9 +7,8 @@
 /* Of one question. The service accepts a few more. */
 #define ERASED_ROWS 2048
 
-static const struct method erased_method = {"/biomatch.v1.EnrolmentService/FindErasures",
-					    &biomatch__v1__find_erasures_response__descriptor,
-					    true};
+static const struct method erased_method = {WIRE_RPC(EnrolmentService, FindErasures),
+					    .missing_is_no = true};
 
 struct erased_row {
 	Biomatch__V1__ImportRow message;
@@ -139,7 +138,7 @@ static void erased_ask(struct erased_question *q)
 			erased_fail(q, &a);
 			break;
 		}
-		erased_read_answer(q, (const void *)a.reply);
+		erased_read_answer(q, WIRE_AS(FindErasuresResponse, a.reply));
 		more = q->request.resume_at;
 	}
 	q->request.n_rows = 0;

@@ -11,11 +11,10 @@
 #define LOOKUP_ITEMS_A_THREAD 32
 #define LOOKUP_FACES_A_THREAD 4
 
-static const struct method lookup_method = {"/biomatch.v1.EnrolmentService/GetSubject",
-					    &biomatch__v1__get_subject_response__descriptor, true};
-static const struct method lookup_examination = {"/biomatch.v1.EnrolmentService/ExamineFile",
-						 &biomatch__v1__examine_file_response__descriptor,
-						 true};
+static const struct method lookup_method = {WIRE_RPC(EnrolmentService, GetSubject),
+					    .missing_is_no = true};
+static const struct method lookup_examination = {WIRE_RPC(EnrolmentService, ExamineFile),
+						 .missing_is_no = true};
 
 void lookup_init(struct lookup *lookup, struct folder *folder, const struct plan *plan)
 {
@@ -46,7 +45,7 @@ lookup_subject(struct lookup_thread *t, struct item *item, const char *subject)
 	a = folder_ask(&t->worker, &lookup_method, &request.base);
 	atomic_store(&t->lookup->answered, true);
 	if (!a.error && a.status.code == GRPC_OK)
-		return (const Biomatch__V1__GetSubjectResponse *)a.reply;
+		return WIRE_AS(GetSubjectResponse, a.reply);
 	if (folder_interrupted() || folder_answer_is(&a, BM_ENOREFERENCE) ||
 	    folder_answer_is(&a, BM_EEXPIRED))
 		return NULL;
@@ -229,7 +228,7 @@ static void lookup_face(struct lookup_thread *t, struct item *item)
 	request.reference = &probe.message;
 	a = folder_ask(&t->worker, &lookup_examination, &request.base);
 	if (!a.error && a.status.code == GRPC_OK)
-		lookup_read_examination(t, item, (const void *)a.reply,
+		lookup_read_examination(t, item, WIRE_AS(ExamineFileResponse, a.reply),
 					probe.message.kind_case == BIOMATCH__V1__PROBE__KIND_IMAGE);
 	else if (!folder_interrupted() && !folder_hopeless(&t->worker, &a))
 		item_end_status(item, &a.status);

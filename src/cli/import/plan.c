@@ -4,8 +4,8 @@
 
 #include "base/text/id_form.h"
 
-static const struct method plan_method = {"/biomatch.v1.EnrolmentService/PlanImport",
-					  &biomatch__v1__plan_import_response__descriptor, true};
+static const struct method plan_method = {WIRE_RPC(EnrolmentService, PlanImport),
+					  .missing_is_no = true};
 
 static void plan_read_limit(const Biomatch__V1__SearchLimit *from, struct plan_limit *to)
 {
@@ -25,7 +25,7 @@ void plan_ask(struct plan *plan, struct folder_worker *worker)
 	request.purpose = (char *)o->purpose;
 	request.gallery = o->args[0];
 	a = folder_ask(worker, &plan_method, &request.base);
-	r = !a.error && a.status.code == GRPC_OK ? (const void *)a.reply : NULL;
+	r = !a.error && a.status.code == GRPC_OK ? WIRE_AS(PlanImportResponse, a.reply) : NULL;
 	if (r ? !r->examines : folder_answer_is(&a, BM_EDENIED)) {
 		plan->unexamined = "the purpose does not import files";
 	} else if (!r) {

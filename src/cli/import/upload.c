@@ -31,7 +31,7 @@ static void upload_end_item(struct folder_worker *w, struct item *item,
 			    const struct folder_answer *a)
 {
 	if (a->reply)
-		upload_read_response(item, (const Biomatch__V1__EnrolResponse *)a->reply);
+		upload_read_response(item, WIRE_AS(EnrolResponse, a->reply));
 	else if (a->status.code == GRPC_ALREADY_EXISTS)
 		item->outcome = OUTCOME_EXISTS;
 	else if (!folder_hopeless(w, a))
@@ -181,7 +181,7 @@ static void upload_set_window(struct upload *u, unsigned window)
 
 static int upload_take(void *ctx, const ProtobufCMessage *message)
 {
-	const Biomatch__V1__BulkEnrolResponse *r = (const void *)message;
+	const Biomatch__V1__BulkEnrolResponse *r = WIRE_AS(BulkEnrolResponse, message);
 	struct folder_answer a = upload_read_answer(r);
 	struct sending *sending = NULL;
 	struct upload *u = ctx;
@@ -239,9 +239,10 @@ static struct folder_answer upload_run(struct upload *u, const ProtobufCMessage 
 	struct folder_answer a = {0};
 
 	arena_reset(&u->w->arena);
-	a.error = biomatch_client_stream(u->w->client, "/biomatch.v1.EnrolmentService/BulkEnrol",
-					 first, &biomatch__v1__bulk_enrol_response__descriptor,
-					 &stream, &u->w->arena, &a.status);
+	a.error = biomatch_client_stream(
+		u->w->client,
+		WIRE_CALL(EnrolmentService, BulkEnrol, WIRE_AS(BulkEnrolRequest, first)), &stream,
+		&u->w->arena, &a.status);
 	return a;
 }
 

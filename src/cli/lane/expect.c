@@ -11,11 +11,9 @@
 #define EXPECT_MAX      5000
 #define EXPECT_TOO_LONG "a list holds at most 5000 subjects; divide it"
 
-static const struct method expect_method = {"/biomatch.v1.LaneService/Expect",
-					    &biomatch__v1__expect_response__descriptor, true};
-static const struct method expected_method = {"/biomatch.v1.LaneService/ListExpected",
-					      &biomatch__v1__list_expected_response__descriptor,
-					      true};
+static const struct method expect_method = {WIRE_RPC(LaneService, Expect), .missing_is_no = true};
+static const struct method expected_method = {WIRE_RPC(LaneService, ListExpected),
+					      .missing_is_no = true};
 
 /* A carrier's table. */
 struct expect_table {
@@ -366,11 +364,12 @@ static int expect_send(struct cli *cli, struct expect_subjects *all)
 	int result = expect_call(cli, all, dry_run, &reply, &status);
 
 	if (!result && dry_run && !o->dry_run && status.code == GRPC_OK &&
-	    !expect_would_harm(all, (const void *)reply)) {
+	    !expect_would_harm(all, WIRE_AS(ExpectResponse, reply))) {
 		dry_run = false;
 		result = expect_call(cli, all, false, &reply, &status);
 	}
-	if (!result && status.code == GRPC_OK && expect_note_bad_ids(all, (const void *)reply))
+	if (!result && status.code == GRPC_OK &&
+	    expect_note_bad_ids(all, WIRE_AS(ExpectResponse, reply)))
 		result = cli_fail_file(cli, "note the refused rows", BM_ENOMEM);
 	expect_print_tables(all);
 	if (result)
@@ -380,8 +379,8 @@ static int expect_send(struct cli *cli, struct expect_subjects *all)
 	if (o->json)
 		result = expect_print_json(all, reply, !dry_run);
 	else
-		expect_print(all, (const void *)reply, !dry_run);
-	return result ? result : expect_judge(all, (const void *)reply);
+		expect_print(all, WIRE_AS(ExpectResponse, reply), !dry_run);
+	return result ? result : expect_judge(all, WIRE_AS(ExpectResponse, reply));
 }
 
 int run_expect(struct cli *cli)
@@ -423,7 +422,7 @@ int run_expected(struct cli *cli)
 		return result;
 	if (cli->options.json)
 		return print_json(reply);
-	response = (const Biomatch__V1__ListExpectedResponse *)reply;
+	response = WIRE_AS(ListExpectedResponse, reply);
 	table = table_new(3);
 	table_add(table, "list", "subjects", "until", NULL);
 	for (size_t i = 0; i < response->n_lists; i++) {

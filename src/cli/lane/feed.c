@@ -23,8 +23,7 @@
 #define FEED_PAUSE_LONGEST_MS 1000
 #define FEED_TICK_MS          250
 
-static const struct method walk_method = {"/biomatch.v1.LaneService/Walk",
-					  &biomatch__v1__walk_response__descriptor, false};
+static const struct method walk_method = {WIRE_RPC(LaneService, Walk)};
 
 /* What was sent for one camera. It has one unanswered frame at most, so no queue builds up. */
 struct flight {
@@ -220,7 +219,7 @@ static void feed_note_first_answer(struct feed *f)
 
 static int feed_take(void *feed, const ProtobufCMessage *message)
 {
-	const Biomatch__V1__WalkResponse *news = (const Biomatch__V1__WalkResponse *)message;
+	const Biomatch__V1__WalkResponse *news = WIRE_AS(WalkResponse, message);
 	struct feed *f = feed;
 
 	if (!f->answered)

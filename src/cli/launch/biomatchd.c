@@ -12,6 +12,7 @@
 #include "base/parse.h"
 #include "biomatch/v1/admin_service.pb-c.h"
 #include "launch.h"
+#include "net/wire/typed.h"
 
 #define BIOMATCHD_LOG     "biomatchd.log"
 #define BIOMATCHD_POLL_US 20000
@@ -180,8 +181,7 @@ int biomatchd_create_gallery(const struct launch_daemon *daemon, const char *nam
 	request.purpose = purpose;
 	request.name = (char *)name;
 	request.request_id = id;
-	if (biomatch_client_call(client, "/biomatch.v1.AdminService/CreateGallery", &request.base,
-				 &biomatch__v1__create_gallery_response__descriptor,
+	if (biomatch_client_call(client, WIRE_CALL(AdminService, CreateGallery, &request),
 				 LAUNCH_TIMEOUT_MS, &arena, &reply, &status))
 		error = launch_fail("the service does not answer: %s",
 				    biomatch_client_error(client));

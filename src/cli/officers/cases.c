@@ -18,9 +18,8 @@
 #define CASES_OUTAGE_MS 600000
 #define CASES_PAUSE_MS  200
 
-#define CASES_METHOD(Name, name)                                                                   \
-	(&(const struct method){"/biomatch.v1.CaseService/" #Name,                                 \
-				&biomatch__v1__##name##_response__descriptor, true})
+#define CASES_METHOD(Name)                                                                         \
+	(&(const struct method){WIRE_RPC(CaseService, Name), .missing_is_no = true})
 
 /* The findings as an officer types them, in the order of CaseFinding. */
 static const char *const cases_words[] = {"",          "same",         "different",
@@ -89,10 +88,10 @@ static int cases_list_state(struct cli *cli, Biomatch__V1__CaseState state, stru
 	request.page_size = CASES_PAGE;
 	request.page_token = token;
 	do {
-		result = cli_call(cli, CASES_METHOD(ListCases, list_cases), &request.base, &reply);
+		result = cli_call(cli, CASES_METHOD(ListCases), &request.base, &reply);
 		if (result)
 			return result;
-		page = (const Biomatch__V1__ListCasesResponse *)reply;
+		page = WIRE_AS(ListCasesResponse, reply);
 		for (size_t i = 0; !result && i < page->n_cases; i++) {
 			if (cli->options.json)
 				result = print_json_line(cli, &page->cases[i]->base);
@@ -352,11 +351,10 @@ static int cases_write_on_file(struct cli *cli, const Biomatch__V1__Case *found)
 	request.subject_id = is_duplicate ? found->candidates[0] : found->subject_id;
 	if (o->subjects.n)
 		request.subject_id = o->subjects.items[0];
-	result = cli_call(cli, CASES_METHOD(GetCasePicture, get_case_picture), &request.base,
-			  &reply);
+	result = cli_call(cli, CASES_METHOD(GetCasePicture), &request.base, &reply);
 	if (result)
 		return result;
-	image.data = ((const Biomatch__V1__GetCasePictureResponse *)reply)->data;
+	image.data = WIRE_AS(GetCasePictureResponse, reply)->data;
 	return cases_write_image(cli, o->on_file, &image, true, "picture");
 }
 
@@ -376,10 +374,10 @@ int run_cases_show(struct cli *cli)
 					"give one --subject, with --on-file=FILE for its picture"});
 	request.purpose = (char *)(uintptr_t)o->purpose;
 	request.case_id = o->args[0];
-	result = cli_call(cli, CASES_METHOD(GetCase, get_case), &request.base, &reply);
+	result = cli_call(cli, CASES_METHOD(GetCase), &request.base, &reply);
 	if (result)
 		return result;
-	response = (const Biomatch__V1__GetCaseResponse *)reply;
+	response = WIRE_AS(GetCaseResponse, reply);
 	if (o->n_args > 1)
 		result = cases_write_image(cli, o->args[1], response->image,
 					   response->found->has_image, "picture");
@@ -440,8 +438,8 @@ int run_cases_claim(struct cli *cli)
 	request.rank = cli->options.rank;
 	request.take_over = cli->options.take_over;
 	request.review = cli->options.review;
-	result = cases_write(cli, CASES_METHOD(ClaimCase, claim_case), &request.base, &reply);
-	response = (const void *)reply;
+	result = cases_write(cli, CASES_METHOD(ClaimCase), &request.base, &reply);
+	response = WIRE_AS(ClaimCaseResponse, reply);
 	return result ? result
 		      : cases_print_reply(cli, reply, response->claimed, response->receipt);
 }
@@ -459,8 +457,8 @@ int run_cases_next(struct cli *cli)
 	request.n_sites = o->sites.n;
 	request.opened_for = o->opened_for.items;
 	request.n_opened_for = o->opened_for.n;
-	result = cases_write(cli, CASES_METHOD(NextCase, next_case), &request.base, &reply);
-	response = (const void *)reply;
+	result = cases_write(cli, CASES_METHOD(NextCase), &request.base, &reply);
+	response = WIRE_AS(NextCaseResponse, reply);
 	if (!result && !response->claimed)
 		return cli_fail(cli, EXIT_NO,
 				&(struct failure){.message = "no case waits for this officer"});
@@ -476,8 +474,8 @@ int run_cases_release(struct cli *cli)
 	int result;
 
 	request.rank = cli->options.rank;
-	result = cases_write(cli, CASES_METHOD(ReleaseCase, release_case), &request.base, &reply);
-	response = (const void *)reply;
+	result = cases_write(cli, CASES_METHOD(ReleaseCase), &request.base, &reply);
+	response = WIRE_AS(ReleaseCaseResponse, reply);
 	return result ? result
 		      : cases_print_reply(cli, reply, response->released, response->receipt);
 }
@@ -546,9 +544,8 @@ int run_cases_decide(struct cli *cli)
 	request.candidates = findings.list;
 	request.n_candidates = findings.n;
 	if (!result)
-		result = cases_write(cli, CASES_METHOD(DecideCase, decide_case), &request.base,
-				     &reply);
-	response = (const void *)reply;
+		result = cases_write(cli, CASES_METHOD(DecideCase), &request.base, &reply);
+	response = WIRE_AS(DecideCaseResponse, reply);
 	return result ? result
 		      : cases_print_reply(cli, reply, response->decided, response->receipt);
 }
@@ -567,11 +564,10 @@ int run_cases_review(struct cli *cli)
 	request.candidates = findings.list;
 	request.n_candidates = findings.n;
 	if (!result)
-		result = cases_write(cli, CASES_METHOD(ReviewCase, review_case), &request.base,
-				     &reply);
+		result = cases_write(cli, CASES_METHOD(ReviewCase), &request.base, &reply);
 	if (result || cli->options.json)
 		return result ? result : print_json(reply);
-	response = (const void *)reply;
+	response = WIRE_AS(ReviewCaseResponse, reply);
 	cases_print_case(response->reviewed);
 	for (size_t i = 0; i < response->n_encounters_since; i++)
 		cases_print_text("stored since", response->encounters_since[i]);
@@ -631,8 +627,7 @@ static int cases_ask(struct cli *cli, const ProtobufCMessage *request, bool has_
 	 * NOT_FOUND must not exit with 1 here, since scripts read that status as an adverse
 	 * finding.
 	 */
-	static const struct method method = {"/biomatch.v1.CaseService/AwaitCase",
-					     &biomatch__v1__await_case_response__descriptor, false};
+	static const struct method method = {WIRE_RPC(CaseService, AwaitCase)};
 	const uint32_t timeout_ms = cli->options.timeout_ms;
 	const int64_t end_ns = clock_monotonic_ns() +
 			       (has_answered ? CASES_OUTAGE_MS : timeout_ms) * CLOCK_NS_PER_MS;
@@ -675,7 +670,7 @@ static int cases_await(struct cli *cli, char *case_id, struct arena *kept,
 		request.wait_ms = 0;
 		if (result)
 			return result;
-		*out = (void *)reply;
+		*out = WIRE_AS_MUTABLE(AwaitCaseResponse, reply);
 	} while ((*out)->state == BIOMATCH__V1__CASE_STATE__CASE_STATE_OPEN ||
 		 (*out)->state == BIOMATCH__V1__CASE_STATE__CASE_STATE_CLAIMED);
 	*out = wire_copy(reply, kept);
@@ -758,11 +753,10 @@ static int cases_list_referrals(struct cli *cli, bool barred, struct table *tabl
 	if (cli->options.n_args > 1)
 		request.subject_id = cli->options.args[1];
 	do {
-		result = cli_call(cli, CASES_METHOD(ListReferrals, list_referrals), &request.base,
-				  &reply);
+		result = cli_call(cli, CASES_METHOD(ListReferrals), &request.base, &reply);
 		if (result)
 			return result;
-		page = (const void *)reply;
+		page = WIRE_AS(ListReferralsResponse, reply);
 		for (size_t i = 0; !result && i < page->n_referrals; i++) {
 			if (table)
 				cases_add_referral(table, page->referrals[i]);
@@ -818,19 +812,18 @@ int run_cases_lift(struct cli *cli)
 	request.rank = cli->options.rank;
 	request.gallery = cli->options.args[0];
 	request.subject_id = cli->options.args[1];
-	result = cases_write(cli, CASES_METHOD(LiftReferral, lift_referral), &request.base, &reply);
+	result = cases_write(cli, CASES_METHOD(LiftReferral), &request.base, &reply);
 	if (result || cli->options.json)
 		return result ? result : print_json(reply);
 	print_fact("referral", "lifted");
-	print_receipt(((const Biomatch__V1__LiftReferralResponse *)reply)->receipt);
+	print_receipt(WIRE_AS(LiftReferralResponse, reply)->receipt);
 	return EXIT_DONE;
 }
 
 int run_cases_look_alikes(struct cli *cli)
 {
-	static const struct method method = {"/biomatch.v1.CaseService/SetLookAlikes",
-					     &biomatch__v1__set_look_alikes_response__descriptor,
-					     true};
+	static const struct method method = {WIRE_RPC(CaseService, SetLookAlikes),
+					     .missing_is_no = true};
 	Biomatch__V1__SetLookAlikesRequest request = BIOMATCH__V1__SET_LOOK_ALIKES_REQUEST__INIT;
 	const struct options *o = &cli->options;
 	char id[REQUEST_ID_LEN + 1];
@@ -850,6 +843,6 @@ int run_cases_look_alikes(struct cli *cli)
 		return print_json(reply);
 	print_fact("look-alikes", "%s",
 		   o->withdraw ? "forgotten" : "remembered as different people");
-	print_receipt(((const Biomatch__V1__SetLookAlikesResponse *)reply)->receipt);
+	print_receipt(WIRE_AS(SetLookAlikesResponse, reply)->receipt);
 	return EXIT_DONE;
 }

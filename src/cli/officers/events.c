@@ -59,9 +59,8 @@ static int events_print_page(const struct cli *cli, const Biomatch__V1__ListHist
 
 int run_subject_history(struct cli *cli)
 {
-	static const struct method method = {"/biomatch.v1.OfficerService/ListHistory",
-					     &biomatch__v1__list_history_response__descriptor,
-					     true};
+	static const struct method method = {WIRE_RPC(OfficerService, ListHistory),
+					     .missing_is_no = true};
 	Biomatch__V1__ListHistoryRequest request = BIOMATCH__V1__LIST_HISTORY_REQUEST__INIT;
 	const Biomatch__V1__ListHistoryResponse *page;
 	ProtobufCMessage *reply;
@@ -76,7 +75,7 @@ int run_subject_history(struct cli *cli)
 		result = cli_call(cli, &method, &request.base, &reply);
 		if (result)
 			break;
-		page = (const void *)reply;
+		page = WIRE_AS(ListHistoryResponse, reply);
 		free(token);
 		request.page_token = token = strdup(page->next_page_token);
 		if (!token)

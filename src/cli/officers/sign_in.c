@@ -7,12 +7,8 @@
 #include "biomatch/v1/officer_service.pb-c.h"
 #include "cli/command.h"
 
-static const struct method begin_method = {"/biomatch.v1.OfficerService/BeginSignIn",
-					   &biomatch__v1__begin_sign_in_response__descriptor,
-					   false};
-static const struct method finish_method = {"/biomatch.v1.OfficerService/FinishSignIn",
-					    &biomatch__v1__finish_sign_in_response__descriptor,
-					    false};
+static const struct method begin_method = {WIRE_RPC(OfficerService, BeginSignIn)};
+static const struct method finish_method = {WIRE_RPC(OfficerService, FinishSignIn)};
 
 /* The service ends the wait after ten minutes. */
 static int sign_in_wait(struct cli *cli, const Biomatch__V1__BeginSignInResponse *begun,
@@ -43,7 +39,7 @@ int run_sign_in(struct cli *cli)
 
 	if (result)
 		return result;
-	begun = (const Biomatch__V1__BeginSignInResponse *)reply;
+	begun = WIRE_AS(BeginSignInResponse, reply);
 	text_clean(begun->url, text, sizeof(text));
 	text_clean(begun->user_code, code, sizeof(code));
 	fprintf(stderr, "Open %s and enter the code %s\n", text, code);
@@ -52,7 +48,7 @@ int run_sign_in(struct cli *cli)
 		return result;
 	if (cli->options.json)
 		return print_json(reply);
-	finished = (const Biomatch__V1__FinishSignInResponse *)reply;
+	finished = WIRE_AS(FinishSignInResponse, reply);
 	if (finished->officer) {
 		text_clean(finished->officer->name, text, sizeof(text));
 		fprintf(stderr, "Signed in as %s, rank %u\n", text, finished->officer->rank);

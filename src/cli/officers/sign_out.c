@@ -2,8 +2,7 @@
 #include "biomatch/v1/officer_service.pb-c.h"
 #include "cli/command.h"
 
-static const struct method sign_out_method = {"/biomatch.v1.OfficerService/SignOut",
-					      &biomatch__v1__sign_out_response__descriptor, false};
+static const struct method sign_out_method = {WIRE_RPC(OfficerService, SignOut)};
 
 int run_sign_out(struct cli *cli)
 {
@@ -23,7 +22,7 @@ int run_sign_out(struct cli *cli)
 		return result;
 	if (cli->options.json)
 		return print_json(reply);
-	response = (const Biomatch__V1__SignOutResponse *)reply;
+	response = WIRE_AS(SignOutResponse, reply);
 	text_clean(*response->url ? response->url : response->warning, text, sizeof(text));
 	print_fact("signed out", "now unset BIOMATCH_SESSION");
 	print_fact("provider", "%s", text);
@@ -35,13 +34,11 @@ static void sign_out_print_ended(const ProtobufCMessage *reply)
 {
 	print_fact("ended",
 		   "any session with exactly this id or name; the provider decides about new ones");
-	print_receipt(((const Biomatch__V1__EndSignInResponse *)reply)->receipt);
+	print_receipt(WIRE_AS(EndSignInResponse, reply)->receipt);
 }
 
 const struct call end_sign_in = {
-	.method = {"/biomatch.v1.OfficerService/EndSignIn",
-		   &biomatch__v1__end_sign_in_response__descriptor, false},
-	.request = &biomatch__v1__end_sign_in_request__descriptor,
+	.method = {WIRE_RPC(OfficerService, EndSignIn)},
 	.arguments = {"signed_out"},
 	.print = sign_out_print_ended,
 };

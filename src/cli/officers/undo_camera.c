@@ -10,8 +10,8 @@
 static int undo_camera_page(struct cli *cli, Biomatch__V1__UndoCameraRequest request,
 			    Biomatch__V1__UndoCameraResponse *sum)
 {
-	static const struct method method = {"/biomatch.v1.CaseService/UndoCamera",
-					     &biomatch__v1__undo_camera_response__descriptor, true};
+	static const struct method method = {WIRE_RPC(CaseService, UndoCamera),
+					     .missing_is_no = true};
 	const Biomatch__V1__UndoCameraResponse *page;
 	char id[REQUEST_ID_LEN + 1];
 	ProtobufCMessage *reply;
@@ -22,7 +22,7 @@ static int undo_camera_page(struct cli *cli, Biomatch__V1__UndoCameraRequest req
 		result = cli_call(cli, &method, &request.base, &reply);
 	if (result)
 		return result;
-	page = (const void *)reply;
+	page = WIRE_AS(UndoCameraResponse, reply);
 	sum->suspicions += page->suspicions;
 	sum->cases += page->cases;
 	sum->cases_left += page->cases_left;

@@ -44,7 +44,7 @@ static int saving_fail(const struct cli *cli)
 
 static int saving_take(void *ctx, const ProtobufCMessage *message)
 {
-	const Biomatch__V1__BackupResponse *part = (const void *)message;
+	const Biomatch__V1__BackupResponse *part = WIRE_AS(BackupResponse, message);
 	struct saving *saving = ctx;
 	const Biomatch__V1__Receipt *receipt = part->receipt;
 
@@ -68,8 +68,7 @@ static int saving_take(void *ctx, const ProtobufCMessage *message)
 static int saving_receive(struct cli *cli, const Biomatch__V1__BackupRequest *request,
 			  struct saving *saving)
 {
-	static const struct method method = {"/biomatch.v1.AdminService/Backup",
-					     &biomatch__v1__backup_response__descriptor, false};
+	static const struct method method = {WIRE_RPC(AdminService, Backup)};
 	const struct biomatch_stream stream = {
 		.take = saving_take, .ctx = saving, .idle_ms = BACKUP_IDLE_MS, .wake_fd = -1};
 	struct biomatch_status status;

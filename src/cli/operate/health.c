@@ -6,16 +6,12 @@
 #include "grpc/health/v1/health.pb-c.h"
 #include "policy/review.h"
 
-static const struct method check_method = {"/grpc.health.v1.Health/Check",
-					   &grpc__health__v1__health_check_response__descriptor,
-					   false};
+static const struct method check_method = {WIRE_RPC(Health, Check)};
 
-static const struct method reload_method = {"/biomatch.v1.AdminService/Reload",
-					    &biomatch__v1__reload_response__descriptor, true};
+static const struct method reload_method = {WIRE_RPC(AdminService, Reload), .missing_is_no = true};
 
-static const struct method preview_method = {"/biomatch.v1.AdminService/PreviewReload",
-					     &biomatch__v1__preview_reload_response__descriptor,
-					     true};
+static const struct method preview_method = {WIRE_RPC(AdminService, PreviewReload),
+					     .missing_is_no = true};
 
 int run_health(struct cli *cli)
 {
@@ -29,7 +25,7 @@ int run_health(struct cli *cli)
 
 	if (result)
 		return result;
-	response = (const Grpc__Health__V1__HealthCheckResponse *)reply;
+	response = WIRE_AS(Grpc__Health__V1__HealthCheckResponse, reply);
 	serving = response->status ==
 		  GRPC__HEALTH__V1__HEALTH_CHECK_RESPONSE__SERVING_STATUS__SERVING;
 	if (cli->options.json)
@@ -89,7 +85,7 @@ static int health_preview_reload(struct cli *cli)
 	result = cli_call(cli, &preview_method, &request.base, &reply);
 	if (result)
 		return result;
-	response = (const Biomatch__V1__PreviewReloadResponse *)reply;
+	response = WIRE_AS(PreviewReloadResponse, reply);
 	result = health_report_parts(cli, reply, response->parts, response->n_parts);
 	if (!cli->options.json)
 		print_fact("dry run", "nothing was changed");
@@ -111,7 +107,7 @@ int run_reload(struct cli *cli)
 	result = cli_call(cli, &reload_method, &request.base, &reply);
 	if (result)
 		return result;
-	response = (const Biomatch__V1__ReloadResponse *)reply;
+	response = WIRE_AS(ReloadResponse, reply);
 	result = health_report_parts(cli, reply, response->parts, response->n_parts);
 	if (!cli->options.json)
 		print_receipt(response->receipt);

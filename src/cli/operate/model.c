@@ -16,7 +16,7 @@ static void model_print_losses(char *const *texts, size_t n)
 
 static void model_print_staged(const ProtobufCMessage *reply)
 {
-	const Biomatch__V1__StageModelResponse *r = (const void *)reply;
+	const Biomatch__V1__StageModelResponse *r = WIRE_AS(StageModelResponse, reply);
 
 	print_fact("staged", "%s", r->model);
 	model_print_losses(r->lost_protections, r->n_lost_protections);
@@ -24,15 +24,11 @@ static void model_print_staged(const ProtobufCMessage *reply)
 }
 
 const struct call model_stage = {
-	.method = {"/biomatch.v1.AdminService/StageModel",
-		   &biomatch__v1__stage_model_response__descriptor, false},
-	.request = &biomatch__v1__stage_model_request__descriptor,
+	.method = {WIRE_RPC(AdminService, StageModel)},
 	.print = model_print_staged,
 };
 
-static const struct method cut_over_method = {"/biomatch.v1.AdminService/CutOverModel",
-					      &biomatch__v1__cut_over_model_response__descriptor,
-					      false};
+static const struct method cut_over_method = {WIRE_RPC(AdminService, CutOverModel)};
 
 int run_model_cut_over(struct cli *cli)
 {
@@ -58,7 +54,7 @@ int run_model_cut_over(struct cli *cli)
 		return result;
 	if (o->json)
 		return print_json(reply);
-	response = (const Biomatch__V1__CutOverModelResponse *)reply;
+	response = WIRE_AS(CutOverModelResponse, reply);
 	print_fact(response->decides ? "decides" : "proposed", "%s", request.model);
 	model_print_losses(response->lost_protections, response->n_lost_protections);
 	print_receipt(response->receipt);
@@ -71,19 +67,17 @@ int run_model_cut_over(struct cli *cli)
 static void model_print_rolled_back(const ProtobufCMessage *reply)
 {
 	print_fact("rolled back", "the first model decides");
-	print_receipt(((const Biomatch__V1__RollBackModelResponse *)reply)->receipt);
+	print_receipt(WIRE_AS(RollBackModelResponse, reply)->receipt);
 }
 
 const struct call model_roll_back = {
-	.method = {"/biomatch.v1.AdminService/RollBackModel",
-		   &biomatch__v1__roll_back_model_response__descriptor, false},
-	.request = &biomatch__v1__roll_back_model_request__descriptor,
+	.method = {WIRE_RPC(AdminService, RollBackModel)},
 	.print = model_print_rolled_back,
 };
 
 static void model_print_dropped(const ProtobufCMessage *reply)
 {
-	const Biomatch__V1__DropModelResponse *r = (const void *)reply;
+	const Biomatch__V1__DropModelResponse *r = WIRE_AS(DropModelResponse, reply);
 
 	print_fact("dropped", "the model; its templates are being erased");
 	model_print_losses(r->lost_protections, r->n_lost_protections);
@@ -91,9 +85,7 @@ static void model_print_dropped(const ProtobufCMessage *reply)
 }
 
 const struct call model_drop = {
-	.method = {"/biomatch.v1.AdminService/DropModel",
-		   &biomatch__v1__drop_model_response__descriptor, false},
-	.request = &biomatch__v1__drop_model_request__descriptor,
+	.method = {WIRE_RPC(AdminService, DropModel)},
 	.arguments = {"model"},
 	.print = model_print_dropped,
 };
@@ -186,7 +178,7 @@ static void model_print_galleries(const Biomatch__V1__StagedModel *staged)
 
 static void model_print_status(const ProtobufCMessage *reply)
 {
-	const Biomatch__V1__GetModelsResponse *r = (const void *)reply;
+	const Biomatch__V1__GetModelsResponse *r = WIRE_AS(GetModelsResponse, reply);
 	const Biomatch__V1__StagedModel *staged = r->staged;
 	char text[64];
 
@@ -224,8 +216,7 @@ static void model_print_status(const ProtobufCMessage *reply)
 	model_print_forecasts(staged);
 }
 
-static const struct method status_method = {"/biomatch.v1.AdminService/GetModels",
-					    &biomatch__v1__get_models_response__descriptor, false};
+static const struct method status_method = {WIRE_RPC(AdminService, GetModels)};
 
 static void model_print_unconverted(const Biomatch__V1__UnconvertedReference *one)
 {
@@ -258,7 +249,7 @@ static int model_list_all(struct cli *cli, Biomatch__V1__GetModelsRequest reques
 		result = cli_call(cli, &status_method, &request.base, &reply);
 		if (result)
 			return result;
-		page = (const void *)reply;
+		page = WIRE_AS(GetModelsResponse, reply);
 		for (size_t i = 0; !result && i < page->n_unconverted; i++) {
 			if (cli->options.json)
 				result = print_json_line(cli, &page->unconverted[i]->base);
@@ -284,7 +275,7 @@ static int model_list_some(struct cli *cli, Biomatch__V1__GetModelsRequest reque
 	result = cli_try(cli, &status_method, &request.base, &reply, &status);
 	if (result || status.code != GRPC_OK)
 		return result;
-	page = (const void *)reply;
+	page = WIRE_AS(GetModelsResponse, reply);
 	for (size_t i = 0; i < page->n_unconverted && i < MODEL_LISTED; i++)
 		model_print_unconverted(page->unconverted[i]);
 	return EXIT_DONE;
@@ -304,7 +295,7 @@ int run_model_status(struct cli *cli)
 	if (result || cli->options.json)
 		return result ?: print_json(reply);
 	model_print_status(reply);
-	staged = ((const Biomatch__V1__GetModelsResponse *)reply)->staged;
+	staged = WIRE_AS(GetModelsResponse, reply)->staged;
 	for (size_t i = 0; !result && staged && staged->pictures_tried && i < staged->n_galleries;
 	     i++) {
 		if (staged->galleries[i]->references < staged->galleries[i]->all_references)

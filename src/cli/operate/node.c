@@ -3,9 +3,7 @@
 
 int run_node_retire(struct cli *cli)
 {
-	static const struct method method = {"/biomatch.v1.AdminService/RetireNode",
-					     &biomatch__v1__retire_node_response__descriptor,
-					     false};
+	static const struct method method = {WIRE_RPC(AdminService, RetireNode)};
 	Biomatch__V1__RetireNodeRequest request = BIOMATCH__V1__RETIRE_NODE_REQUEST__INIT;
 	const Biomatch__V1__RetireNodeResponse *response;
 	char head[RECEIPT_LEN + 1];
@@ -17,7 +15,7 @@ int run_node_retire(struct cli *cli)
 	result = cli_call(cli, &method, &request.base, &reply);
 	if (result || cli->options.json)
 		return result ?: print_json(reply);
-	response = (const void *)reply;
+	response = WIRE_AS(RetireNodeResponse, reply);
 	receipt_format(response->head, head);
 	print_fact("retired", "%s; every node keeps its audit log", request.node);
 	print_fact("head", "%s", head);

@@ -17,9 +17,7 @@ static void outage_print_extension(const Biomatch__V1__ExtendOutageResponse *ext
 
 int run_outage_extend(struct cli *cli)
 {
-	static const struct method method = {"/biomatch.v1.AdminService/ExtendOutage",
-					     &biomatch__v1__extend_outage_response__descriptor,
-					     false};
+	static const struct method method = {WIRE_RPC(AdminService, ExtendOutage)};
 	Biomatch__V1__ExtendOutageRequest request = BIOMATCH__V1__EXTEND_OUTAGE_REQUEST__INIT;
 	ProtobufCMessage *reply;
 	uint64_t hours;
@@ -35,7 +33,7 @@ int run_outage_extend(struct cli *cli)
 		return result;
 	if (cli->options.json)
 		return print_json(reply);
-	outage_print_extension((const void *)reply);
+	outage_print_extension(WIRE_AS(ExtendOutageResponse, reply));
 	return EXIT_DONE;
 }
 
@@ -68,9 +66,7 @@ static int outage_print_page(const struct cli *cli,
 
 int run_outage_passes(struct cli *cli)
 {
-	static const struct method method = {
-		"/biomatch.v1.AdminService/ListDoubtfulPasses",
-		&biomatch__v1__list_doubtful_passes_response__descriptor, false};
+	static const struct method method = {WIRE_RPC(AdminService, ListDoubtfulPasses)};
 	Biomatch__V1__ListDoubtfulPassesRequest request =
 		BIOMATCH__V1__LIST_DOUBTFUL_PASSES_REQUEST__INIT;
 	Google__Protobuf__Timestamp since = GOOGLE__PROTOBUF__TIMESTAMP__INIT;
@@ -83,12 +79,14 @@ int run_outage_passes(struct cli *cli)
 	since.seconds = cli->options.from_s;
 	request.since = since.seconds ? &since : NULL;
 	do {
-		const int result = cli_call(cli, &method, &request.base, &reply)
-					   ?: outage_print_page(cli, (const void *)reply);
+		const int result =
+			cli_call(cli, &method, &request.base, &reply)
+				?: outage_print_page(cli,
+						     WIRE_AS(ListDoubtfulPassesResponse, reply));
 
 		if (result)
 			return result;
-		page = (const void *)reply;
+		page = WIRE_AS(ListDoubtfulPassesResponse, reply);
 		print_coverage(cli, page->coverage);
 		checked += page->checked;
 		listed += page->n_passes;

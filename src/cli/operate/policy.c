@@ -11,16 +11,13 @@
 #include "cli/command.h"
 #include "cli/core/policy_file.h"
 
-static const struct method propose_method = {"/biomatch.v1.PolicyService/ProposePolicy",
-					     &biomatch__v1__propose_policy_response__descriptor,
-					     true};
-static const struct method approve_method = {"/biomatch.v1.PolicyService/ApprovePolicy",
-					     &biomatch__v1__approve_policy_response__descriptor,
-					     true};
-static const struct method get_method = {"/biomatch.v1.PolicyService/GetPolicy",
-					 &biomatch__v1__get_policy_response__descriptor, true};
-static const struct method list_method = {"/biomatch.v1.PolicyService/ListPolicies",
-					  &biomatch__v1__list_policies_response__descriptor, true};
+static const struct method propose_method = {WIRE_RPC(PolicyService, ProposePolicy),
+					     .missing_is_no = true};
+static const struct method approve_method = {WIRE_RPC(PolicyService, ApprovePolicy),
+					     .missing_is_no = true};
+static const struct method get_method = {WIRE_RPC(PolicyService, GetPolicy), .missing_is_no = true};
+static const struct method list_method = {WIRE_RPC(PolicyService, ListPolicies),
+					  .missing_is_no = true};
 
 static const char *policy_state_text(Biomatch__V1__PolicyState state)
 {
@@ -103,7 +100,7 @@ static int policy_propose(struct cli *cli, Biomatch__V1__ProposePolicyRequest re
 		return result;
 	if (cli->options.json)
 		return print_json(reply);
-	response = (const Biomatch__V1__ProposePolicyResponse *)reply;
+	response = WIRE_AS(ProposePolicyResponse, reply);
 	policy_print_version(response->version);
 	print_receipt(response->receipt);
 	putchar('\n');
@@ -169,7 +166,7 @@ int run_policy_approve(struct cli *cli)
 		return result;
 	if (cli->options.json)
 		return print_json(reply);
-	response = (const Biomatch__V1__ApprovePolicyResponse *)reply;
+	response = WIRE_AS(ApprovePolicyResponse, reply);
 	policy_print_version(response->version);
 	print_receipt(response->receipt);
 	return EXIT_DONE;
@@ -190,7 +187,7 @@ int run_policy_show(struct cli *cli)
 		return result;
 	if (o->json)
 		return print_json(reply);
-	response = (const Biomatch__V1__GetPolicyResponse *)reply;
+	response = WIRE_AS(GetPolicyResponse, reply);
 	policy_print_version(response->version);
 	if (*response->difference) {
 		printf("\nWhat it changed:\n");
@@ -225,7 +222,7 @@ int run_policy_list(struct cli *cli)
 		return result;
 	if (cli->options.json)
 		return print_json(reply);
-	response = (const Biomatch__V1__ListPoliciesResponse *)reply;
+	response = WIRE_AS(ListPoliciesResponse, reply);
 	table = table_new(6);
 	table_add(table, "number", "version", "state", "in force from", "proposer", "approver",
 		  NULL);

@@ -25,9 +25,7 @@ static void standby_print_promoted(const Biomatch__V1__PromoteStandbyResponse *r
 
 int run_standby_promote(struct cli *cli)
 {
-	static const struct method method = {"/biomatch.v1.AdminService/PromoteStandby",
-					     &biomatch__v1__promote_standby_response__descriptor,
-					     false};
+	static const struct method method = {WIRE_RPC(AdminService, PromoteStandby)};
 	Biomatch__V1__PromoteStandbyRequest request = BIOMATCH__V1__PROMOTE_STANDBY_REQUEST__INIT;
 	char id[REQUEST_ID_LEN + 1];
 	ProtobufCMessage *reply;
@@ -41,6 +39,6 @@ int run_standby_promote(struct cli *cli)
 		return result;
 	if (cli->options.json)
 		return print_json(reply);
-	standby_print_promoted((const Biomatch__V1__PromoteStandbyResponse *)reply);
+	standby_print_promoted(WIRE_AS(PromoteStandbyResponse, reply));
 	return EXIT_DONE;
 }

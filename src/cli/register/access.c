@@ -21,12 +21,10 @@
 /* An export with all its entries in memory. */
 #define EXPORT_MEMORY ((size_t)64 << 20)
 
-static const struct method approve_method = {
-	"/biomatch.v1.AdminService/ApproveSubjectExport",
-	&biomatch__v1__approve_subject_export_response__descriptor, true};
-static const struct method export_method = {"/biomatch.v1.AdminService/ExportSubject",
-					    &biomatch__v1__export_subject_response__descriptor,
-					    true};
+static const struct method approve_method = {WIRE_RPC(AdminService, ApproveSubjectExport),
+					     .missing_is_no = true};
+static const struct method export_method = {WIRE_RPC(AdminService, ExportSubject),
+					    .missing_is_no = true};
 
 /* The recipient's key as it is in its file; both requests must have the same bytes. */
 static int access_read_key(const struct cli *cli, const char *path, ProtobufCBinaryData *out)
@@ -57,7 +55,7 @@ int run_subject_approve(struct cli *cli)
 		return result;
 	if (cli->options.json)
 		return print_json(reply);
-	response = (const Biomatch__V1__ApproveSubjectExportResponse *)reply;
+	response = WIRE_AS(ApproveSubjectExportResponse, reply);
 	time_format(response->expires_at, until);
 	print_fact("approved", "until %s, for another endpoint to export", until);
 	print_receipt(response->receipt);
@@ -102,7 +100,7 @@ int run_subject_export(struct cli *cli)
 		result = cli_call(cli, &export_method, &request.base, &reply);
 		if (result)
 			break;
-		response = (const Biomatch__V1__ExportSubjectResponse *)reply;
+		response = WIRE_AS(ExportSubjectResponse, reply);
 		if (response->sealed.len)
 			result = access_write_part(cli, cli->options.args[3], ++part, response);
 		print_coverage(cli, response->coverage);

@@ -17,9 +17,7 @@
 /* The interval between progress lines, if standard error is not a terminal. */
 #define PROGRESS_NS (10 * CLOCK_NS_PER_SEC)
 
-static const struct method find_method = {"/biomatch.v1.MatchingService/FindDuplicates",
-					  &biomatch__v1__find_duplicates_response__descriptor,
-					  false};
+static const struct method find_method = {WIRE_RPC(MatchingService, FindDuplicates)};
 
 static int twins_copy(const char *text, char **out)
 {
@@ -178,7 +176,7 @@ static int twins_page(struct duplicates *all)
 	result = twins_ask(all, &request.base, &reply);
 	if (result)
 		return result;
-	page = (const Biomatch__V1__FindDuplicatesResponse *)reply;
+	page = WIRE_AS(FindDuplicatesResponse, reply);
 	step = twins_make_step(page);
 	error = step ? twins_take_step(all, step) : BM_ENOMEM;
 	if (!error && all->journal)

@@ -20,9 +20,7 @@ struct twins_ranking {
 	Biomatch__V1__Candidate others[TWINS_RANKED];
 };
 
-static const struct method twins_rank_method = {"/biomatch.v1.MatchingService/RankDuplicates",
-						&biomatch__v1__rank_duplicates_response__descriptor,
-						false};
+static const struct method twins_rank_method = {WIRE_RPC(MatchingService, RankDuplicates)};
 
 static int twins_ask_rank(struct cli *cli, Biomatch__V1__DuplicatePair **pairs, size_t n,
 			  ProtobufCMessage **reply)
@@ -63,7 +61,7 @@ static int twins_rank(struct cli *cli, struct twins_ranking *ranking)
 	result = twins_ask_rank(cli, ranking->list, ranking->n, &reply);
 	if (result)
 		return result;
-	ranked = (const void *)reply;
+	ranked = WIRE_AS(RankDuplicatesResponse, reply);
 	for (size_t i = 0; i < ranking->n && i < ranked->n_states; i++)
 		ranking->pairs[i]->state = ranked->states[i];
 	for (size_t i = 0; i < ranked->n_best && n < cli->options.open_cases; i++) {
@@ -98,9 +96,8 @@ static int twins_find_best(struct duplicates *all, struct twins_ranking *ranking
 
 static int twins_open_case(struct cli *cli, struct twins *pair)
 {
-	static const struct method method = {
-		"/biomatch.v1.MatchingService/OpenDuplicateCase",
-		&biomatch__v1__open_duplicate_case_response__descriptor, true};
+	static const struct method method = {WIRE_RPC(MatchingService, OpenDuplicateCase),
+					     .missing_is_no = true};
 	Biomatch__V1__OpenDuplicateCaseRequest request =
 		BIOMATCH__V1__OPEN_DUPLICATE_CASE_REQUEST__INIT;
 	const Biomatch__V1__OpenDuplicateCaseResponse *opened;
@@ -117,7 +114,7 @@ static int twins_open_case(struct cli *cli, struct twins *pair)
 		result = cli_call(cli, &method, &request.base, &reply);
 	if (result)
 		return result;
-	opened = (const void *)reply;
+	opened = WIRE_AS(OpenDuplicateCaseResponse, reply);
 	pair->state = opened->state;
 	if (!*opened->case_id)
 		return EXIT_DONE;

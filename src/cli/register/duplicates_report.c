@@ -191,7 +191,7 @@ static int twins_write_pictures(struct cli *cli, const struct twins *pair, size_
 			continue;
 		if (status.code != GRPC_OK)
 			return cli_fail_status(cli, &subject_image_method, &status);
-		image = (const Biomatch__V1__GetImageResponse *)reply;
+		image = WIRE_AS(GetImageResponse, reply);
 		snprintf(path, sizeof(path), "%s/%zu-%d", cli->options.output, line, side + 1);
 		error = file_write_new(path, image->data.data, image->data.len, 0600);
 		arena_reset(&cli->arena);

@@ -4,18 +4,14 @@
 
 #include "cli/command.h"
 
-#define ENROLMENT "/biomatch.v1.EnrolmentService/"
-
-static const struct method update_method = {
-	ENROLMENT "UpdateEncounter", &biomatch__v1__update_encounter_response__descriptor, true};
-static const struct method status_method = {
-	ENROLMENT "UpdateEncounterStatus",
-	&biomatch__v1__update_encounter_status_response__descriptor, true};
-static const struct method galleries_method = {
-	ENROLMENT "UpdateEncounterGalleries",
-	&biomatch__v1__update_encounter_galleries_response__descriptor, true};
-static const struct method template_method = {
-	ENROLMENT "ReadTemplate", &biomatch__v1__read_template_response__descriptor, true};
+static const struct method update_method = {WIRE_RPC(EnrolmentService, UpdateEncounter),
+					    .missing_is_no = true};
+static const struct method status_method = {WIRE_RPC(EnrolmentService, UpdateEncounterStatus),
+					    .missing_is_no = true};
+static const struct method galleries_method = {WIRE_RPC(EnrolmentService, UpdateEncounterGalleries),
+					       .missing_is_no = true};
+static const struct method template_method = {WIRE_RPC(EnrolmentService, ReadTemplate),
+					      .missing_is_no = true};
 
 /* The facts that the options name; the others stay as they are. */
 static void encounter_fill(const struct options *o, Biomatch__V1__Encounter *encounter,
@@ -34,7 +30,7 @@ static void encounter_fill(const struct options *o, Biomatch__V1__Encounter *enc
 
 static int encounter_print_update(const struct cli *cli, const ProtobufCMessage *reply)
 {
-	const Biomatch__V1__UpdateEncounterResponse *r = (const void *)reply;
+	const Biomatch__V1__UpdateEncounterResponse *r = WIRE_AS(UpdateEncounterResponse, reply);
 	int result = r->reason ? EXIT_REFER : EXIT_DONE;
 
 	if (cli->options.json)
@@ -119,9 +115,8 @@ int run_encounter_status(struct cli *cli)
 	if (cli->options.json)
 		return print_json(reply);
 	print_fact("status", "%s", args[3]);
-	print_further(((const Biomatch__V1__UpdateEncounterStatusResponse *)reply)->faces_differ,
-		      0);
-	print_receipt(((const Biomatch__V1__UpdateEncounterStatusResponse *)reply)->receipt);
+	print_further(WIRE_AS(UpdateEncounterStatusResponse, reply)->faces_differ, 0);
+	print_receipt(WIRE_AS(UpdateEncounterStatusResponse, reply)->receipt);
 	return EXIT_DONE;
 }
 
@@ -148,7 +143,7 @@ int run_encounter_place(struct cli *cli)
 		return result;
 	if (o->json)
 		return print_json(reply);
-	response = (const Biomatch__V1__UpdateEncounterGalleriesResponse *)reply;
+	response = WIRE_AS(UpdateEncounterGalleriesResponse, reply);
 	for (size_t i = 0; i < response->n_added; i++)
 		print_fact("added to", "%s", response->added[i]);
 	for (size_t i = 0; i < response->n_removed; i++)
@@ -160,7 +155,7 @@ int run_encounter_place(struct cli *cli)
 
 static void encounter_print_moved(const ProtobufCMessage *reply)
 {
-	const Biomatch__V1__MoveEncounterResponse *r = (const void *)reply;
+	const Biomatch__V1__MoveEncounterResponse *r = WIRE_AS(MoveEncounterResponse, reply);
 
 	print_fact("moved", "the encounter");
 	print_fact("left", "%u%s", r->encounters_left,
@@ -170,9 +165,7 @@ static void encounter_print_moved(const ProtobufCMessage *reply)
 }
 
 const struct call encounter_move = {
-	.method = {ENROLMENT "MoveEncounter", &biomatch__v1__move_encounter_response__descriptor,
-		   true},
-	.request = &biomatch__v1__move_encounter_request__descriptor,
+	.method = {WIRE_RPC(EnrolmentService, MoveEncounter), .missing_is_no = true},
 	.arguments = {"gallery", "subject_id", "encounter_id", "target_subject_id"},
 	.print = encounter_print_moved,
 };
@@ -192,7 +185,7 @@ int run_encounter_template(struct cli *cli)
 	result = cli_call(cli, &template_method, &request.base, &reply);
 	if (result)
 		return result;
-	response = (const Biomatch__V1__ReadTemplateResponse *)reply;
+	response = WIRE_AS(ReadTemplateResponse, reply);
 	result = template_write(cli, args[3], response->template_);
 	if (result)
 		return result;

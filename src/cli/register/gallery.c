@@ -10,12 +10,8 @@
 
 #define PAGE_SIZE 500
 
-static const struct method list_method = {"/biomatch.v1.AdminService/ListGalleries",
-					  &biomatch__v1__list_galleries_response__descriptor,
-					  false};
-static const struct method create_method = {"/biomatch.v1.AdminService/CreateGallery",
-					    &biomatch__v1__create_gallery_response__descriptor,
-					    false};
+static const struct method list_method = {WIRE_RPC(AdminService, ListGalleries)};
+static const struct method create_method = {WIRE_RPC(AdminService, CreateGallery)};
 
 static void gallery_print_galleries(Biomatch__V1__Gallery *const *galleries, size_t n)
 {
@@ -99,7 +95,7 @@ static int gallery_create_named(struct cli *cli)
 		result = cli_call(cli, &create_method, &request.base, &reply);
 	if (result || cli->options.json)
 		return result ? result : print_json(reply);
-	r = (const void *)reply;
+	r = WIRE_AS(CreateGalleryResponse, reply);
 	gallery_print_one(r->gallery);
 	print_receipt(r->receipt);
 	return EXIT_DONE;
@@ -168,8 +164,8 @@ int run_gallery_create(struct cli *cli)
 
 int run_gallery_ids(struct cli *cli)
 {
-	static const struct method method = {"/biomatch.v1.AdminService/SetIdRule",
-					     &biomatch__v1__set_id_rule_response__descriptor, true};
+	static const struct method method = {WIRE_RPC(AdminService, SetIdRule),
+					     .missing_is_no = true};
 	Biomatch__V1__SetIdRuleRequest request = BIOMATCH__V1__SET_ID_RULE_REQUEST__INIT;
 	const Biomatch__V1__SetIdRuleResponse *r;
 	Biomatch__V1__IdRule rule;
@@ -190,7 +186,7 @@ int run_gallery_ids(struct cli *cli)
 		result = cli_call(cli, &method, &request.base, &reply);
 	if (result || cli->options.json)
 		return result ? result : print_json(reply);
-	r = (const void *)reply;
+	r = WIRE_AS(SetIdRuleResponse, reply);
 	gallery_print_one(r->gallery);
 	if (r->gallery && r->gallery->id_rule && r->gallery->subjects)
 		print_fact(
@@ -230,7 +226,7 @@ static void gallery_print_survey(const Biomatch__V1__StrangerSurvey *survey)
 
 static void gallery_print(const ProtobufCMessage *reply)
 {
-	const Biomatch__V1__GetGalleryResponse *r = (const void *)reply;
+	const Biomatch__V1__GetGalleryResponse *r = WIRE_AS(GetGalleryResponse, reply);
 	char until[32];
 
 	gallery_print_one(r->gallery);
@@ -250,18 +246,15 @@ static void gallery_print(const ProtobufCMessage *reply)
 }
 
 const struct call gallery_show = {
-	.method = {"/biomatch.v1.AdminService/GetGallery",
-		   &biomatch__v1__get_gallery_response__descriptor, true},
-	.request = &biomatch__v1__get_gallery_request__descriptor,
+	.method = {WIRE_RPC(AdminService, GetGallery), .missing_is_no = true},
 	.arguments = {"name"},
 	.print = gallery_print,
 };
 
 int run_gallery_delete(struct cli *cli)
 {
-	static const struct method method = {"/biomatch.v1.AdminService/DeleteGallery",
-					     &biomatch__v1__delete_gallery_response__descriptor,
-					     true};
+	static const struct method method = {WIRE_RPC(AdminService, DeleteGallery),
+					     .missing_is_no = true};
 	Biomatch__V1__DeleteGalleryRequest request = BIOMATCH__V1__DELETE_GALLERY_REQUEST__INIT;
 	const Biomatch__V1__DeleteGalleryResponse *r;
 	char id[REQUEST_ID_LEN + 1];
@@ -275,7 +268,7 @@ int run_gallery_delete(struct cli *cli)
 		result = cli_call(cli, &method, &request.base, &reply);
 	if (result || cli->options.json)
 		return result ? result : print_json(reply);
-	r = (const void *)reply;
+	r = WIRE_AS(DeleteGalleryResponse, reply);
 	if (r->subjects)
 		print_fact("deleted",
 			   "the gallery with %" PRIu64 " subjects and %" PRIu64
@@ -316,7 +309,7 @@ int run_gallery_list(struct cli *cli)
 		result = cli_call(cli, &list_method, &request.base, &reply);
 		if (result)
 			goto out;
-		page = (const Biomatch__V1__ListGalleriesResponse *)reply;
+		page = WIRE_AS(ListGalleriesResponse, reply);
 		if (gallery_add_page(&all, page)) {
 			result = cli_fail_file(cli, "list the galleries", BM_ENOMEM);
 			goto out;

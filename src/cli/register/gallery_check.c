@@ -7,9 +7,8 @@
 #include "base/text/spelling.h"
 #include "cli/cli.h"
 
-static const struct method check_method = {"/biomatch.v1.EnrolmentService/CheckSubjects",
-					   &biomatch__v1__check_subjects_response__descriptor,
-					   true};
+static const struct method check_method = {WIRE_RPC(EnrolmentService, CheckSubjects),
+					   .missing_is_no = true};
 
 static void check_print_line(const char *subject, const char *finding, const char *encounter,
 			     const char *normal)
@@ -71,7 +70,7 @@ int run_gallery_check(struct cli *cli)
 		result = cli_call(cli, &check_method, &request.base, &reply);
 		if (result)
 			return result;
-		page = (const Biomatch__V1__CheckSubjectsResponse *)reply;
+		page = WIRE_AS(CheckSubjectsResponse, reply);
 		if (!checked && !cli->options.json)
 			check_print_header(page);
 		for (size_t i = 0; !result && i < page->n_subjects; i++)

@@ -5,14 +5,12 @@
 
 #define PAGE_SIZE 1000
 
-static const struct method list_method = {"/biomatch.v1.EnrolmentService/ListSubjects",
-					  &biomatch__v1__list_subjects_response__descriptor, true};
-static const struct method identify_subject_method = {
-	"/biomatch.v1.MatchingService/IdentifySubject",
-	&biomatch__v1__identify_subject_response__descriptor, true};
+static const struct method list_method = {WIRE_RPC(EnrolmentService, ListSubjects),
+					  .missing_is_no = true};
+static const struct method identify_subject_method = {WIRE_RPC(MatchingService, IdentifySubject),
+						      .missing_is_no = true};
 static const struct method identify_encounter_method = {
-	"/biomatch.v1.MatchingService/IdentifyEncounter",
-	&biomatch__v1__identify_encounter_response__descriptor, true};
+	WIRE_RPC(MatchingService, IdentifyEncounter), .missing_is_no = true};
 
 /* A line for each subject: there may be millions. */
 static int register_print_page(const struct cli *cli,
@@ -52,7 +50,7 @@ int run_subject_list(struct cli *cli)
 		result = cli_call(cli, &list_method, &request.base, &reply);
 		if (result)
 			return result;
-		page = (const Biomatch__V1__ListSubjectsResponse *)reply;
+		page = WIRE_AS(ListSubjectsResponse, reply);
 		result = register_print_page(cli, page);
 		snprintf(token, sizeof(token), "%s", page->next_page_token);
 		/* The reply is done with: the next one gets its memory. */
@@ -63,7 +61,7 @@ int run_subject_list(struct cli *cli)
 
 static void register_print_merged(const ProtobufCMessage *reply)
 {
-	const Biomatch__V1__MergeSubjectsResponse *r = (const void *)reply;
+	const Biomatch__V1__MergeSubjectsResponse *r = WIRE_AS(MergeSubjectsResponse, reply);
 
 	print_fact("moved", "%u encounter%s", r->encounters_moved,
 		   r->encounters_moved == 1 ? "" : "s");
@@ -72,9 +70,7 @@ static void register_print_merged(const ProtobufCMessage *reply)
 }
 
 const struct call subject_merge = {
-	.method = {"/biomatch.v1.EnrolmentService/MergeSubjects",
-		   &biomatch__v1__merge_subjects_response__descriptor, true},
-	.request = &biomatch__v1__merge_subjects_request__descriptor,
+	.method = {WIRE_RPC(EnrolmentService, MergeSubjects), .missing_is_no = true},
 	.arguments = {"gallery", "subject_id", "target_subject_id"},
 	.print = register_print_merged,
 };
@@ -125,7 +121,7 @@ static int register_identify_encounter(struct cli *cli, struct filter *filter)
 	result = cli_call(cli, &identify_encounter_method, &request.base, &reply);
 	if (result)
 		return result;
-	r = (const Biomatch__V1__IdentifyEncounterResponse *)reply;
+	r = WIRE_AS(IdentifyEncounterResponse, reply);
 	if (o->nearest && !r->decision)
 		return print_nearest(cli, reply, r->nearest, r->n_nearest, r->basis, r->receipt);
 	return register_print_alike(cli, reply,
@@ -156,7 +152,7 @@ int run_subject_identify(struct cli *cli)
 	result = cli_call(cli, &identify_subject_method, &request.base, &reply);
 	if (result)
 		return result;
-	r = (const Biomatch__V1__IdentifySubjectResponse *)reply;
+	r = WIRE_AS(IdentifySubjectResponse, reply);
 	if (o->nearest && !r->decision)
 		return print_nearest(cli, reply, r->nearest, r->n_nearest, r->basis, r->receipt);
 	return register_print_alike(cli, reply,

@@ -5,9 +5,8 @@
 #include "base/text/spelling.h"
 #include "cli/cli.h"
 
-static const struct method renewals_method = {"/biomatch.v1.EnrolmentService/ListRenewals",
-					      &biomatch__v1__list_renewals_response__descriptor,
-					      true};
+static const struct method renewals_method = {WIRE_RPC(EnrolmentService, ListRenewals),
+					      .missing_is_no = true};
 
 static int renewals_print(const struct cli *cli, const Biomatch__V1__Renewal *renewal)
 {
@@ -55,7 +54,7 @@ int run_renewals(struct cli *cli)
 		result = cli_call(cli, &renewals_method, &request.base, &reply);
 		if (result)
 			return result;
-		page = (const Biomatch__V1__ListRenewalsResponse *)reply;
+		page = WIRE_AS(ListRenewalsResponse, reply);
 		if (!*token && !cli->options.json)
 			printf("%ssubject,encounter,captured,noted\n",
 			       renewals_need_mark(page) ? CSV_BYTE_ORDER_MARK : "");

@@ -4,7 +4,7 @@
 
 static void retention_print(const ProtobufCMessage *reply)
 {
-	const Biomatch__V1__RunRetentionResponse *r = (const void *)reply;
+	const Biomatch__V1__RunRetentionResponse *r = WIRE_AS(RunRetentionResponse, reply);
 
 	print_fact("erased", "%u encounter%s%s", r->erased, r->erased == 1 ? "" : "s",
 		   r->more ? "; more have expired, run it again" : "");
@@ -12,8 +12,6 @@ static void retention_print(const ProtobufCMessage *reply)
 }
 
 const struct call retention_run = {
-	.method = {"/biomatch.v1.AdminService/RunRetention",
-		   &biomatch__v1__run_retention_response__descriptor, false},
-	.request = &biomatch__v1__run_retention_request__descriptor,
+	.method = {WIRE_RPC(AdminService, RunRetention)},
 	.print = retention_print,
 };

@@ -4,11 +4,11 @@
 #include "base/file.h"
 #include "cli/command.h"
 
-const struct method subject_image_method = {"/biomatch.v1.EnrolmentService/GetImage",
-					    &biomatch__v1__get_image_response__descriptor, true};
+const struct method subject_image_method = {WIRE_RPC(EnrolmentService, GetImage),
+					    .missing_is_no = true};
 static void subject_print(const ProtobufCMessage *reply)
 {
-	const Biomatch__V1__GetSubjectResponse *r = (const void *)reply;
+	const Biomatch__V1__GetSubjectResponse *r = WIRE_AS(GetSubjectResponse, reply);
 	struct table *table = table_new(9);
 
 	table_add(table, "encounter", "type", "site", "captured", "expires", "enrolled", "model",
@@ -41,9 +41,7 @@ static void subject_print(const ProtobufCMessage *reply)
 }
 
 const struct call subject_show = {
-	.method = {"/biomatch.v1.EnrolmentService/GetSubject",
-		   &biomatch__v1__get_subject_response__descriptor, true},
-	.request = &biomatch__v1__get_subject_request__descriptor,
+	.method = {WIRE_RPC(EnrolmentService, GetSubject), .missing_is_no = true},
 	.arguments = {"gallery", "subject_id"},
 	.print = subject_print,
 };
@@ -62,7 +60,7 @@ int run_subject_image(struct cli *cli)
 	result = cli_call(cli, &subject_image_method, &request.base, &reply);
 	if (result)
 		return result;
-	response = (const Biomatch__V1__GetImageResponse *)reply;
+	response = WIRE_AS(GetImageResponse, reply);
 	error = file_write_new(cli->options.args[3], response->data.data, response->data.len, 0600);
 	if (error)
 		return cli_fail_file(cli, "write the picture", error);
@@ -75,23 +73,21 @@ int run_subject_image(struct cli *cli)
 
 static void subject_print_deleted(const ProtobufCMessage *reply)
 {
-	const Biomatch__V1__DeleteSubjectResponse *r = (const void *)reply;
+	const Biomatch__V1__DeleteSubjectResponse *r = WIRE_AS(DeleteSubjectResponse, reply);
 
 	print_fact("deleted", "the subject and %u encounters", r->encounters_deleted);
 	print_receipt(r->receipt);
 }
 
 const struct call subject_delete = {
-	.method = {"/biomatch.v1.EnrolmentService/DeleteSubject",
-		   &biomatch__v1__delete_subject_response__descriptor, true},
-	.request = &biomatch__v1__delete_subject_request__descriptor,
+	.method = {WIRE_RPC(EnrolmentService, DeleteSubject), .missing_is_no = true},
 	.arguments = {"gallery", "subject_id"},
 	.print = subject_print_deleted,
 };
 
 static void subject_print_deleted_encounter(const ProtobufCMessage *reply)
 {
-	const Biomatch__V1__DeleteEncounterResponse *r = (const void *)reply;
+	const Biomatch__V1__DeleteEncounterResponse *r = WIRE_AS(DeleteEncounterResponse, reply);
 
 	print_fact("deleted", "the encounter");
 	print_fact("left", "%u%s", r->encounters_left,
@@ -100,48 +96,42 @@ static void subject_print_deleted_encounter(const ProtobufCMessage *reply)
 }
 
 const struct call subject_delete_encounter = {
-	.method = {"/biomatch.v1.EnrolmentService/DeleteEncounter",
-		   &biomatch__v1__delete_encounter_response__descriptor, true},
-	.request = &biomatch__v1__delete_encounter_request__descriptor,
+	.method = {WIRE_RPC(EnrolmentService, DeleteEncounter), .missing_is_no = true},
 	.arguments = {"gallery", "subject_id", "encounter_id"},
 	.print = subject_print_deleted_encounter,
 };
 
 static void subject_print_held(const ProtobufCMessage *reply)
 {
-	const Biomatch__V1__PlaceLegalHoldResponse *r = (const void *)reply;
+	const Biomatch__V1__PlaceLegalHoldResponse *r = WIRE_AS(PlaceLegalHoldResponse, reply);
 
 	print_fact("held", "for %u matter%s", r->holds, r->holds == 1 ? "" : "s");
 	print_receipt(r->receipt);
 }
 
 const struct call subject_hold = {
-	.method = {"/biomatch.v1.AdminService/PlaceLegalHold",
-		   &biomatch__v1__place_legal_hold_response__descriptor, true},
-	.request = &biomatch__v1__place_legal_hold_request__descriptor,
+	.method = {WIRE_RPC(AdminService, PlaceLegalHold), .missing_is_no = true},
 	.arguments = {"gallery", "subject_id", "matter"},
 	.print = subject_print_held,
 };
 
 static void subject_print_released(const ProtobufCMessage *reply)
 {
-	const Biomatch__V1__ReleaseLegalHoldResponse *r = (const void *)reply;
+	const Biomatch__V1__ReleaseLegalHoldResponse *r = WIRE_AS(ReleaseLegalHoldResponse, reply);
 
 	print_fact("released", "%u hold%s left", r->holds, r->holds == 1 ? "" : "s");
 	print_receipt(r->receipt);
 }
 
 const struct call subject_release = {
-	.method = {"/biomatch.v1.AdminService/ReleaseLegalHold",
-		   &biomatch__v1__release_legal_hold_response__descriptor, true},
-	.request = &biomatch__v1__release_legal_hold_request__descriptor,
+	.method = {WIRE_RPC(AdminService, ReleaseLegalHold), .missing_is_no = true},
 	.arguments = {"gallery", "subject_id", "matter"},
 	.print = subject_print_released,
 };
 
 static void subject_print_holds(const ProtobufCMessage *reply)
 {
-	const Biomatch__V1__ListLegalHoldsResponse *r = (const void *)reply;
+	const Biomatch__V1__ListLegalHoldsResponse *r = WIRE_AS(ListLegalHoldsResponse, reply);
 	struct table *table = table_new(2);
 
 	table_add(table, "placed", "matter", NULL);
@@ -156,9 +146,7 @@ static void subject_print_holds(const ProtobufCMessage *reply)
 }
 
 const struct call subject_holds = {
-	.method = {"/biomatch.v1.AdminService/ListLegalHolds",
-		   &biomatch__v1__list_legal_holds_response__descriptor, true},
-	.request = &biomatch__v1__list_legal_holds_request__descriptor,
+	.method = {WIRE_RPC(AdminService, ListLegalHolds), .missing_is_no = true},
 	.arguments = {"gallery", "subject_id"},
 	.print = subject_print_holds,
 };

@@ -14,8 +14,6 @@
 #include "draft.h"
 #include "seen.h"
 
-#define FETCHING_PATH "/biomatch.node.v1.CertificateService/FetchCertificate"
-
 /* The calls of one endpoint. */
 struct asking {
 	struct fetching *run;
@@ -88,16 +86,15 @@ static int fetching_call(struct asking *ask, const struct biomatch_options *opti
 		return error == BM_EINVAL ? EXIT_USAGE : EXIT_LOCAL;
 	if (server)
 		request.certificate = server;
-	error = biomatch_client_call(client, FETCHING_PATH, &request.base,
-				     &biomatch__node__v1__fetch_certificate_response__descriptor,
-				     ask->run->cli->options.timeout_ms, &ask->arena, &reply,
-				     &status);
+	error = biomatch_client_call(
+		client, WIRE_CALL(CertificateService, FetchCertificate, &request),
+		ask->run->cli->options.timeout_ms, &ask->arena, &reply, &status);
 	snprintf(ask->why, sizeof(ask->why), "%s: %s", options->target,
 		 error ? biomatch_client_error(client) : status.message);
 	biomatch_client_close(client);
 	if (error)
 		return EXIT_CONNECTION;
-	fetching_keep_answer((const void *)reply, out);
+	fetching_keep_answer(WIRE_AS(Biomatch__Node__V1__FetchCertificateResponse, reply), out);
 	return reply ? EXIT_DONE : EXIT_SERVICE;
 }
 

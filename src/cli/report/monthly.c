@@ -13,9 +13,7 @@
 #include "funnel.h"
 #include "net/wire/wire.h"
 
-static const struct method rates_method = {"/biomatch.v1.AdminService/GetErrorRates",
-					   &biomatch__v1__get_error_rates_response__descriptor,
-					   false};
+static const struct method rates_method = {WIRE_RPC(AdminService, GetErrorRates)};
 
 /* The last month that is over. */
 static void monthly_last(char out[MONTH_LEN + 1])
@@ -259,7 +257,7 @@ static int monthly_ask(struct cli *cli, struct monthly *monthly,
 		result = cli_call(cli, &rates_method, &request.base, &reply);
 		if (result)
 			return result;
-		response = (const Biomatch__V1__GetErrorRatesResponse *)reply;
+		response = WIRE_AS(GetErrorRatesResponse, reply);
 		if (request.all_nodes)
 			error = monthly_cover(cli, monthly, before, response);
 		if (!error && (request.all_nodes || !monthly_has_counted(monthly, response->node)))
@@ -286,7 +284,7 @@ static int monthly_find_counted(struct cli *cli, struct monthly *monthly,
 {
 	ProtobufCMessage *reply = NULL;
 	const int result = cli_call(cli, &rates_method, &all->base, &reply);
-	const Biomatch__V1__GetErrorRatesResponse *response = (const void *)reply;
+	const Biomatch__V1__GetErrorRatesResponse *response = WIRE_AS(GetErrorRatesResponse, reply);
 
 	if (result)
 		return result;

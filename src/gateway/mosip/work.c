@@ -14,21 +14,14 @@
 #define PAUSE_MS    1000
 #define PAGE        1000
 
-static const struct endpoint_method work_enrol =
-	ENDPOINT_METHOD("EnrolmentService", "Enrol", enrol);
-static const struct endpoint_method work_subject =
-	ENDPOINT_METHOD("EnrolmentService", "GetSubject", get_subject);
-static const struct endpoint_method work_erase =
-	ENDPOINT_METHOD("EnrolmentService", "DeleteSubject", delete_subject);
-static const struct endpoint_method work_list =
-	ENDPOINT_METHOD("EnrolmentService", "ListSubjects", list_subjects);
-static const struct endpoint_method work_search =
-	ENDPOINT_METHOD("MatchingService", "Identify", identify);
-static const struct endpoint_method work_search_stored =
-	ENDPOINT_METHOD("MatchingService", "IdentifySubject", identify_subject);
-static const struct endpoint_method work_health = {
-	"/grpc.health.v1.Health/Check", &grpc__health__v1__health_check_request__descriptor,
-	&grpc__health__v1__health_check_response__descriptor};
+static const struct endpoint_method work_enrol = {WIRE_RPC(EnrolmentService, Enrol)};
+static const struct endpoint_method work_subject = {WIRE_RPC(EnrolmentService, GetSubject)};
+static const struct endpoint_method work_erase = {WIRE_RPC(EnrolmentService, DeleteSubject)};
+static const struct endpoint_method work_list = {WIRE_RPC(EnrolmentService, ListSubjects)};
+static const struct endpoint_method work_search = {WIRE_RPC(MatchingService, Identify)};
+static const struct endpoint_method work_search_stored = {
+	WIRE_RPC(MatchingService, IdentifySubject)};
+static const struct endpoint_method work_health = {WIRE_RPC(Health, Check)};
 
 int worker_open(const struct mosip_options *options, const struct share_access *access, int stop,
 		struct worker *out)
@@ -394,7 +387,7 @@ static enum failure work_ping(struct worker *worker, struct job *job)
 				 &status) ||
 	    status.code != GRPC_OK)
 		return FAILURE_INTERNAL;
-	return ((const Grpc__Health__V1__HealthCheckResponse *)(const void *)reply)->status ==
+	return WIRE_AS(Grpc__Health__V1__HealthCheckResponse, reply)->status ==
 			       GRPC__HEALTH__V1__HEALTH_CHECK_RESPONSE__SERVING_STATUS__SERVING
 		       ? FAILURE_NONE
 		       : FAILURE_INTERNAL;

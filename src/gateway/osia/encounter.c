@@ -6,20 +6,18 @@
 #include "person.h"
 #include "rpc.h"
 
-static const struct endpoint_method encounter_erase =
-	ENDPOINT_METHOD("EnrolmentService", "DeleteEncounter", delete_encounter);
-static const struct endpoint_method encounter_erase_all =
-	ENDPOINT_METHOD("EnrolmentService", "DeleteSubject", delete_subject);
-static const struct endpoint_method encounter_set_status =
-	ENDPOINT_METHOD("EnrolmentService", "UpdateEncounterStatus", update_encounter_status);
-static const struct endpoint_method encounter_move_one =
-	ENDPOINT_METHOD("EnrolmentService", "MoveEncounter", move_encounter);
-static const struct endpoint_method encounter_merge_all =
-	ENDPOINT_METHOD("EnrolmentService", "MergeSubjects", merge_subjects);
-static const struct endpoint_method encounter_get_image =
-	ENDPOINT_METHOD("EnrolmentService", "GetImage", get_image);
-static const struct endpoint_method encounter_get_template =
-	ENDPOINT_METHOD("EnrolmentService", "ReadTemplate", read_template);
+static const struct endpoint_method encounter_erase = {WIRE_RPC(EnrolmentService, DeleteEncounter)};
+static const struct endpoint_method encounter_erase_all = {
+	WIRE_RPC(EnrolmentService, DeleteSubject)};
+static const struct endpoint_method encounter_set_status = {
+	WIRE_RPC(EnrolmentService, UpdateEncounterStatus)};
+static const struct endpoint_method encounter_move_one = {
+	WIRE_RPC(EnrolmentService, MoveEncounter)};
+static const struct endpoint_method encounter_merge_all = {
+	WIRE_RPC(EnrolmentService, MergeSubjects)};
+static const struct endpoint_method encounter_get_image = {WIRE_RPC(EnrolmentService, GetImage)};
+static const struct endpoint_method encounter_get_template = {
+	WIRE_RPC(EnrolmentService, ReadTemplate)};
 
 static int encounter_unknown(struct ask *ask)
 {

@@ -7,13 +7,11 @@
 #include "person.h"
 #include "rpc.h"
 
-static const struct endpoint_method enrol_new = ENDPOINT_METHOD("EnrolmentService", "Enrol", enrol);
-static const struct endpoint_method enrol_again =
-	ENDPOINT_METHOD("EnrolmentService", "UpdateEncounter", update_encounter);
-static const struct endpoint_method enrol_place =
-	ENDPOINT_METHOD("EnrolmentService", "UpdateEncounterGalleries", update_encounter_galleries);
-static const struct endpoint_method enrol_undo =
-	ENDPOINT_METHOD("EnrolmentService", "DeleteEncounter", delete_encounter);
+static const struct endpoint_method enrol_new = {WIRE_RPC(EnrolmentService, Enrol)};
+static const struct endpoint_method enrol_again = {WIRE_RPC(EnrolmentService, UpdateEncounter)};
+static const struct endpoint_method enrol_place = {
+	WIRE_RPC(EnrolmentService, UpdateEncounterGalleries)};
+static const struct endpoint_method enrol_undo = {WIRE_RPC(EnrolmentService, DeleteEncounter)};
 
 /* An OSIA Encounter, read. */
 struct enrol_wish {

@@ -18,8 +18,7 @@
 #define MAX_TOKEN 128
 #define MARKS     64
 
-static const struct endpoint_method gallery_list =
-	ENDPOINT_METHOD("EnrolmentService", "ListSubjects", list_subjects);
+static const struct endpoint_method gallery_list = {WIRE_RPC(EnrolmentService, ListSubjects)};
 
 /* Those of the configuration: the service lists its galleries only to those who may delete them. */
 int gallery_names(struct ask *ask)

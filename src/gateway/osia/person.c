@@ -4,8 +4,7 @@
 
 #include "rpc.h"
 
-static const struct endpoint_method person_get =
-	ENDPOINT_METHOD("EnrolmentService", "GetSubject", get_subject);
+static const struct endpoint_method person_get = {WIRE_RPC(EnrolmentService, GetSubject)};
 
 const struct person_encounter *person_find(const struct person *person, const char *encounter_id)
 {

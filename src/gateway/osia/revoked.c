@@ -9,8 +9,8 @@
 #include "base/ticker.h"
 #include "biomatch/node/v1/revocation_service.pb-c.h"
 #include "gateway/endpoint.h"
+#include "net/wire/typed.h"
 
-#define REVOKED_PATH     "/biomatch.node.v1.RevocationService/GetRevocations"
 #define REVOKED_PAUSE_MS 1000
 #define REVOKED_CALL_MS  5000
 /* Ticks until a refused file is read again. */
@@ -57,15 +57,15 @@ revoked_ask(struct revoked *r, struct crl_id *id, size_t offset, struct arena *a
 	if (id)
 		request.id = (ProtobufCBinaryData){sizeof(id->bytes), id->bytes};
 	request.offset = (uint32_t)offset;
-	error = biomatch_client_call(r->client, REVOKED_PATH, &request.base,
-				     &biomatch__node__v1__get_revocations_response__descriptor,
+	error = biomatch_client_call(r->client,
+				     WIRE_CALL(RevocationService, GetRevocations, &request),
 				     REVOKED_CALL_MS, arena, &reply, &status);
 	fails = error || status.code != GRPC_OK;
 	if (fails && !r->service_fails && error != BM_ECANCELLED)
 		log_warning("osia_revocations_unknown", "reason=%s",
 			    error ? biomatch_client_error(r->client) : status.message);
 	r->service_fails = fails;
-	return fails ? NULL : (const void *)reply;
+	return fails ? NULL : WIRE_AS(Biomatch__Node__V1__GetRevocationsResponse, reply);
 }
 
 static int revoked_download(struct revoked *r, struct crl_id *id, uint8_t *der, size_t *len)

@@ -112,8 +112,7 @@ int rpc_ask(struct ask *ask, const struct endpoint_method *method, const char *g
 	return rpc_send(ask, method, gallery, method->path, request, reply);
 }
 
-static const struct endpoint_method rpc_await =
-	ENDPOINT_METHOD("CaseService", "AwaitCase", await_case);
+static const struct endpoint_method rpc_await = {WIRE_RPC(CaseService, AwaitCase)};
 
 /*
  * Asks whether the write waits in the answer's case, or has been allowed. Neither holds if the case

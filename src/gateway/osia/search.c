@@ -10,16 +10,12 @@
 
 #define MAX_TYPES 16
 
-static const struct endpoint_method search_one_to_many =
-	ENDPOINT_METHOD("MatchingService", "Identify", identify);
-static const struct endpoint_method search_stored =
-	ENDPOINT_METHOD("MatchingService", "IdentifySubject", identify_subject);
-static const struct endpoint_method search_encounter =
-	ENDPOINT_METHOD("MatchingService", "IdentifyEncounter", identify_encounter);
-static const struct endpoint_method search_one_to_one =
-	ENDPOINT_METHOD("MatchingService", "Verify", verify);
-static const struct endpoint_method search_two =
-	ENDPOINT_METHOD("MatchingService", "Compare", compare);
+static const struct endpoint_method search_one_to_many = {WIRE_RPC(MatchingService, Identify)};
+static const struct endpoint_method search_stored = {WIRE_RPC(MatchingService, IdentifySubject)};
+static const struct endpoint_method search_encounter = {
+	WIRE_RPC(MatchingService, IdentifyEncounter)};
+static const struct endpoint_method search_one_to_one = {WIRE_RPC(MatchingService, Verify)};
+static const struct endpoint_method search_two = {WIRE_RPC(MatchingService, Compare)};
 
 /* The galleries that the path's name means: all for ALL. */
 static int search_galleries(struct ask *ask, char ***names, size_t *n)

@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "call.h"
 #include "grpc/health/v1/health.pb-c.h"
+#include "net/wire/typed.h"
 #include "trial.h"
 
 #define HEALTH_MS      1000
@@ -83,11 +84,10 @@ static enum rank addresses_ask_health(struct biomatch_client *client, char *serv
 	/* A health check waits neither for a position nor for the pause after a failure. */
 	client->position = 0;
 	client->retry_ns = 0;
-	serving = !biomatch_client_call(client, CALL_HEALTH_PATH, &request.base,
-					&grpc__health__v1__health_check_response__descriptor,
-					timeout_ms, &arena, &reply, &status) &&
+	serving = !biomatch_client_call(client, WIRE_CALL(Health, Check, &request), timeout_ms,
+					&arena, &reply, &status) &&
 		  reply &&
-		  ((Grpc__Health__V1__HealthCheckResponse *)reply)->status ==
+		  WIRE_AS(Grpc__Health__V1__HealthCheckResponse, reply)->status ==
 			  GRPC__HEALTH__V1__HEALTH_CHECK_RESPONSE__SERVING_STATUS__SERVING;
 	last_resort = reply && client->last_resort;
 	arena_deinit(&arena);

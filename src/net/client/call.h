@@ -14,8 +14,9 @@
 
 #include "base/bytes.h"
 #include "connection.h"
+#include "net/wire/typed.h"
 
-#define CALL_HEALTH_PATH "/grpc.health.v1.Health/Check"
+#define CALL_HEALTH_PATH WIRE_PATH(Health, Check)
 
 #define GRPC_PREFIX 5
 /* Bytes of one reply message; more than the daemon has for all the data of a call. */

@@ -15,6 +15,7 @@
 #include "call.h"
 #include "handle.h"
 #include "last_error.h"
+#include "net/wire/typed.h"
 #include "net/wire/wire.h"
 #include "trial.h"
 
@@ -325,8 +326,7 @@ struct unpacking {
 static bool client_is_answer(const ProtobufCMessage *message)
 {
 	return message->descriptor != &biomatch__v1__walk_response__descriptor ||
-	       ((const Biomatch__V1__WalkResponse *)message)->news_case ==
-		       BIOMATCH__V1__WALK_RESPONSE__NEWS_FRAME;
+	       WIRE_AS(WalkResponse, message)->news_case == BIOMATCH__V1__WALK_RESPONSE__NEWS_FRAME;
 }
 
 static int take_message(void *ctx, struct bytes packed)
@@ -340,8 +340,7 @@ static int take_message(void *ctx, struct bytes packed)
 	if (!error && u->call->unanswered && client_is_answer(message))
 		u->call->unanswered--;
 	if (!error && u->call->window)
-		u->call->window =
-			((Biomatch__V1__BulkEnrolResponse *)message)->window ?: u->call->window;
+		u->call->window = WIRE_AS(BulkEnrolResponse, message)->window ?: u->call->window;
 	return error ? error : u->stream->take(u->stream->ctx, message);
 }
 

@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "biomatch/v1/case_service.pb-c.h"
 #include "handle.h"
+#include "net/wire/typed.h"
 #include "net/wire/wire.h"
 #include "request_id.h"
 
@@ -257,8 +258,7 @@ static const Biomatch__V1__AwaitCaseResponse *failover_ask_case(struct biomatch_
 	request.case_id = (char *)(uintptr_t)case_id;
 	arena_reset(&service->asked);
 	return (const void *)failover_call(service, MIN(left_ms, service->one_try_ms),
-					   "/biomatch.v1.CaseService/AwaitCase", &request.base,
-					   &biomatch__v1__await_case_response__descriptor,
+					   WIRE_CALL(CaseService, AwaitCase, &request),
 					   &service->asked, status);
 }
 

@@ -3,9 +3,9 @@
 #include "base/clock.h"
 #include "biomatch/v1/officer_service.pb-c.h"
 #include "call.h"
+#include "net/wire/typed.h"
 
 /* Unlike a health check, this call fails if the certificate names no endpoint. */
-#define TRIAL_PATH "/biomatch.v1.OfficerService/ListRights"
 
 static int trial_open(struct biomatch_client *client, SSL_CTX *own, const SSL_CTX *newest,
 		      int64_t deadline_ns)
@@ -29,8 +29,9 @@ static int trial_ask(struct biomatch_client *client, int64_t deadline_ns, bool *
 	if (call_init(&call, &request.base))
 		error = fault_set(&client->fault, BM_ENOMEM, "out of memory");
 	else
-		error = call_run(&call, &client->connection, &client->target, TRIAL_PATH,
-				 deadline_ns, 0, &client->fault);
+		error = call_run(&call, &client->connection, &client->target,
+				 WIRE_PATH(OfficerService, ListRights), deadline_ns, 0,
+				 &client->fault);
 	if (!error && call.grpc_status == GRPC_UNAUTHENTICATED)
 		error = fault_set(&client->fault, BM_ETLS, "%s", bm_error_text(BM_EPEER));
 	if (error)

@@ -25,7 +25,8 @@ static Biomatch__V1__RawScore *captures_score(struct service_call *call)
 
 Biomatch__V1__CaseCapture *captures_describe(struct service_call *call)
 {
-	const Biomatch__V1__VerifyResponse *answer = (const void *)call->outcome.response;
+	const Biomatch__V1__VerifyResponse *answer =
+		WIRE_AS(VerifyResponse, call->outcome.response);
 	Biomatch__V1__CaseCapture *out =
 		call_message(call, &biomatch__v1__case_capture__descriptor);
 

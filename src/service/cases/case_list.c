@@ -36,7 +36,7 @@ static bool list_cases_is_timed(const Biomatch__V1__ListCasesRequest *request)
 
 static int list_cases_prepare(struct service_call *call)
 {
-	const Biomatch__V1__ListCasesRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__ListCasesRequest *request = CALL_REQUEST(call, ListCases);
 	struct case_list *list = call->state;
 	const bool is_timed = list_cases_is_timed(request);
 	const int error = case_prepare_list(call, is_timed ? TIMED_TOKEN_LEN : CASE_ID_LEN);
@@ -278,10 +278,9 @@ static int list_cases(struct service_call *call, struct outcome *outcome)
 }
 
 const struct rpc list_cases_rpc = {
-	.path = "/biomatch.v1.CaseService/ListCases",
+	RPC_OF(CaseService, ListCases),
 	.operation = POLICY_CASES,
 	.officer = OFFICER_NEEDED,
-	.request = &biomatch__v1__list_cases_request__descriptor,
 	.state_size = sizeof(struct case_list),
 	.audit = true,
 	.prepare = list_cases_prepare,

@@ -13,7 +13,7 @@
 
 static int case_picture_prepare(struct service_call *call)
 {
-	const Biomatch__V1__GetCasePictureRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__GetCasePictureRequest *request = CALL_REQUEST(call, GetCasePicture);
 	int error = case_prepare(call);
 
 	if (error || request->picture == PICTURE(CAPTURE) ||
@@ -48,7 +48,7 @@ static int case_picture_of_capture(struct service_call *call, struct db_txn *txn
 				   const Biomatch__V1__Case *found, struct bytes *picture,
 				   Google__Protobuf__Timestamp **taken)
 {
-	const Biomatch__V1__GetCasePictureRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__GetCasePictureRequest *request = CALL_REQUEST(call, GetCasePicture);
 	const uint32_t number = request->capture ? request->capture : found->latest_face;
 	const Biomatch__V1__CaseCapture *capture = captures_find(found, number);
 
@@ -75,7 +75,7 @@ static int case_picture_of_call(struct service_call *call, struct db_txn *txn,
 				const Biomatch__V1__Case *found, struct bytes *picture,
 				Google__Protobuf__Timestamp **taken)
 {
-	const Biomatch__V1__GetCasePictureRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__GetCasePictureRequest *request = CALL_REQUEST(call, GetCasePicture);
 	int error;
 
 	if (!case_shows_image(call, found))
@@ -96,7 +96,7 @@ static int case_picture_of_call(struct service_call *call, struct db_txn *txn,
 
 static int case_picture_read(struct service_call *call, struct outcome *outcome)
 {
-	const Biomatch__V1__GetCasePictureRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__GetCasePictureRequest *request = CALL_REQUEST(call, GetCasePicture);
 	Biomatch__V1__GetCasePictureResponse *out =
 		call_message(call, &biomatch__v1__get_case_picture_response__descriptor);
 	Biomatch__V1__Case *found;
@@ -127,7 +127,8 @@ static int case_picture_read(struct service_call *call, struct outcome *outcome)
 /* The officer gets the picture also if the worker cannot read it. */
 static int case_picture_find_face(struct service_call *call, struct faceworker *worker)
 {
-	Biomatch__V1__GetCasePictureResponse *out = (void *)call->outcome.response;
+	Biomatch__V1__GetCasePictureResponse *out =
+		WIRE_AS_MUTABLE(GetCasePictureResponse, call->outcome.response);
 	struct face_report *report = call_alloc(call, sizeof(*report));
 
 	if (!report)
@@ -141,20 +142,17 @@ static int case_picture_find_face(struct service_call *call, struct faceworker *
 
 static int case_picture_face(struct service_call *call, struct faceworker *worker)
 {
-	const Biomatch__V1__GetCasePictureRequest *request = (const void *)call->request.message;
-	Biomatch__V1__GetCasePictureResponse *out = (void *)call->outcome.response;
+	const Biomatch__V1__GetCasePictureRequest *request = CALL_REQUEST(call, GetCasePicture);
+	Biomatch__V1__GetCasePictureResponse *out =
+		WIRE_AS_MUTABLE(GetCasePictureResponse, call->outcome.response);
 	int error = request->for_display ? kept_display(call, worker, &out->data) : 0;
 
 	return error || !request->find_face ? error : case_picture_find_face(call, worker);
 }
 
 const struct rpc get_case_picture_rpc = {
-	.path = "/biomatch.v1.CaseService/GetCasePicture",
-	.operation = POLICY_CASES,
-	.officer = OFFICER_NEEDED,
-	.request = &biomatch__v1__get_case_picture_request__descriptor,
-	.audit = true,
-	.prepare = case_picture_prepare,
-	.read = case_picture_read,
+	RPC_OF(CaseService, GetCasePicture), .operation = POLICY_CASES,
+	.officer = OFFICER_NEEDED,           .audit = true,
+	.prepare = case_picture_prepare,     .read = case_picture_read,
 	.face = case_picture_face,
 };

@@ -406,11 +406,7 @@ static int get_case(struct service_call *call, struct outcome *outcome)
 }
 
 const struct rpc get_case_rpc = {
-	.path = "/biomatch.v1.CaseService/GetCase",
-	.operation = POLICY_CASES,
-	.officer = OFFICER_NEEDED,
-	.request = &biomatch__v1__get_case_request__descriptor,
-	.audit = true,
-	.prepare = case_prepare,
-	.read = get_case,
+	RPC_OF(CaseService, GetCase), .operation = POLICY_CASES,
+	.officer = OFFICER_NEEDED,    .audit = true,
+	.prepare = case_prepare,      .read = get_case,
 };

@@ -74,7 +74,7 @@ static int claim_case_for_review(struct service_call *call, struct db_txn *txn,
 
 static int claim_case(struct service_call *call, struct db_txn *txn, struct outcome *outcome)
 {
-	const Biomatch__V1__ClaimCaseRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__ClaimCaseRequest *request = CALL_REQUEST(call, ClaimCase);
 	Biomatch__V1__ClaimCaseResponse *out =
 		call_message(call, &biomatch__v1__claim_case_response__descriptor);
 	int error = out ? case_find_in(call, txn, &out->claimed) : BM_ENOMEM;
@@ -95,10 +95,9 @@ static int claim_case(struct service_call *call, struct db_txn *txn, struct outc
 }
 
 const struct rpc claim_case_rpc = {
-	.path = "/biomatch.v1.CaseService/ClaimCase",
+	RPC_OF(CaseService, ClaimCase),
 	.operation = POLICY_CASES,
 	.officer = OFFICER_NEEDED,
-	.request = &biomatch__v1__claim_case_request__descriptor,
 	.audit = true,
 	.shared = true,
 	.prepare = claiming_prepare,
@@ -128,10 +127,9 @@ static int renew_claim(struct service_call *call, struct db_txn *txn, struct out
 }
 
 const struct rpc renew_claim_rpc = {
-	.path = "/biomatch.v1.CaseService/RenewClaim",
+	RPC_OF(CaseService, RenewClaim),
 	.operation = POLICY_CASES,
 	.officer = OFFICER_NEEDED,
-	.request = &biomatch__v1__renew_claim_request__descriptor,
 	.audit = true,
 	.shared = true,
 	.prepare = claiming_prepare,
@@ -157,10 +155,9 @@ static int release_case(struct service_call *call, struct db_txn *txn, struct ou
 }
 
 const struct rpc release_case_rpc = {
-	.path = "/biomatch.v1.CaseService/ReleaseCase",
+	RPC_OF(CaseService, ReleaseCase),
 	.operation = POLICY_CASES,
 	.officer = OFFICER_NEEDED,
-	.request = &biomatch__v1__release_case_request__descriptor,
 	.audit = true,
 	.shared = true,
 	.prepare = case_prepare,
@@ -170,7 +167,7 @@ const struct rpc release_case_rpc = {
 
 static int next_case_prepare(struct service_call *call)
 {
-	const Biomatch__V1__NextCaseRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__NextCaseRequest *request = CALL_REQUEST(call, NextCase);
 	struct queue_filter *filter = call->state;
 	int error = officer_check_named(call);
 
@@ -195,7 +192,7 @@ static int next_case_prepare(struct service_call *call)
 static bool next_case_suits(const void *ctx, const Biomatch__V1__Case *message)
 {
 	const struct service_call *call = ctx;
-	const Biomatch__V1__NextCaseRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__NextCaseRequest *request = CALL_REQUEST(call, NextCase);
 	const Biomatch__V1__CaseState state = case_state_for_officer(message);
 
 	return case_is_queued(message, clock_wall_ms()) &&
@@ -277,10 +274,9 @@ static int next_case(struct service_call *call, struct db_txn *txn, struct outco
 }
 
 const struct rpc next_case_rpc = {
-	.path = "/biomatch.v1.CaseService/NextCase",
+	RPC_OF(CaseService, NextCase),
 	.operation = POLICY_CASES,
 	.officer = OFFICER_NEEDED,
-	.request = &biomatch__v1__next_case_request__descriptor,
 	.state_size = sizeof(struct queue_filter),
 	.audit = true,
 	.shared = true,

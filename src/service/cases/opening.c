@@ -195,7 +195,8 @@ static int opening_apply_at_gate(struct service_call *call, struct db_txn *txn,
 				 const struct outcome_change *change)
 {
 	struct opening *opening = (struct opening *)(uintptr_t)change;
-	Biomatch__V1__VerifyResponse *answer = (void *)call->outcome.response;
+	Biomatch__V1__VerifyResponse *answer =
+		WIRE_AS_MUTABLE(VerifyResponse, call->outcome.response);
 	Biomatch__V1__Case *stored = NULL;
 	const int error = gate_case_add(call, txn, &opening->message, opening->may_open, &stored);
 

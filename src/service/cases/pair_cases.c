@@ -306,7 +306,7 @@ static bool pair_cases_is_id(const char *text)
 
 static int rank_duplicates_prepare(struct service_call *call)
 {
-	const Biomatch__V1__RankDuplicatesRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__RankDuplicatesRequest *request = CALL_REQUEST(call, RankDuplicates);
 	const struct pair_cases *all = call->state;
 	int error = call_check_text(call, "gallery", request->gallery, 1, GALLERY_NAME_MAX);
 
@@ -364,9 +364,8 @@ static int rank_duplicates_decide(struct service_call *call, struct outcome *out
 }
 
 const struct rpc rank_duplicates_rpc = {
-	.path = "/biomatch.v1.MatchingService/RankDuplicates",
+	RPC_OF(MatchingService, RankDuplicates),
 	.operation = POLICY_DUPLICATES,
-	.request = &biomatch__v1__rank_duplicates_request__descriptor,
 	.audit = true,
 	.state_size = sizeof(struct pair_cases),
 	.prepare = rank_duplicates_prepare,
@@ -376,7 +375,8 @@ const struct rpc rank_duplicates_rpc = {
 
 static int open_duplicate_case_prepare(struct service_call *call)
 {
-	const Biomatch__V1__OpenDuplicateCaseRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__OpenDuplicateCaseRequest *request =
+		CALL_REQUEST(call, OpenDuplicateCase);
 	const struct pair_cases *all = call->state;
 	int error = call_check_text(call, "gallery", request->gallery, 1, GALLERY_NAME_MAX)
 		?: call_check_text(call, "subject_id", request->subject_id, 1, GALLERY_SUBJECT_MAX)
@@ -458,9 +458,8 @@ static int open_duplicate_case(struct service_call *call, struct db_txn *txn,
 }
 
 const struct rpc open_duplicate_case_rpc = {
-	.path = "/biomatch.v1.MatchingService/OpenDuplicateCase",
+	RPC_OF(MatchingService, OpenDuplicateCase),
 	.operation = POLICY_DUPLICATES,
-	.request = &biomatch__v1__open_duplicate_case_request__descriptor,
 	.audit = true,
 	.shared = true,
 	.state_size = sizeof(struct pair_cases),

@@ -122,7 +122,7 @@ int pairs_learn(struct service_call *call, struct db_txn *txn, const Biomatch__V
 
 static int set_look_alikes_prepare(struct service_call *call)
 {
-	const Biomatch__V1__SetLookAlikesRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__SetLookAlikesRequest *request = CALL_REQUEST(call, SetLookAlikes);
 	int error = call_check_text(call, "gallery", request->gallery, 1, GALLERY_NAME_MAX);
 
 	if (!error)
@@ -146,7 +146,7 @@ static int set_look_alikes_prepare(struct service_call *call)
 /* One of the two is enrolled, so that the finding is erased some day. */
 static int set_look_alikes_check(struct service_call *call, struct db_txn *txn)
 {
-	const Biomatch__V1__SetLookAlikesRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__SetLookAlikesRequest *request = CALL_REQUEST(call, SetLookAlikes);
 	struct gallery_encounter none;
 	int error = gallery_encounter_in(call->service->options.store, txn, request->gallery,
 					 request->subject_id, "", &none);
@@ -162,7 +162,7 @@ static int set_look_alikes_check(struct service_call *call, struct db_txn *txn)
 static int set_look_alikes_change(struct service_call *call, struct db_txn *txn,
 				  const struct pair *pair)
 {
-	const Biomatch__V1__SetLookAlikesRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__SetLookAlikesRequest *request = CALL_REQUEST(call, SetLookAlikes);
 	ProtobufCMessage *stored;
 	int error = items_get(call->service, txn, pair->name,
 			      &biomatch__v1__look_alikes__descriptor, &call->arena, &stored);
@@ -178,7 +178,7 @@ static int set_look_alikes_change(struct service_call *call, struct db_txn *txn,
 
 static int set_look_alikes(struct service_call *call, struct db_txn *txn, struct outcome *outcome)
 {
-	const Biomatch__V1__SetLookAlikesRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__SetLookAlikesRequest *request = CALL_REQUEST(call, SetLookAlikes);
 	struct pair pair = {0};
 	int error = set_look_alikes_check(call, txn);
 
@@ -196,10 +196,9 @@ static int set_look_alikes(struct service_call *call, struct db_txn *txn, struct
 }
 
 const struct rpc set_look_alikes_rpc = {
-	.path = "/biomatch.v1.CaseService/SetLookAlikes",
+	RPC_OF(CaseService, SetLookAlikes),
 	.operation = POLICY_CASES,
 	.officer = OFFICER_NEEDED,
-	.request = &biomatch__v1__set_look_alikes_request__descriptor,
 	.audit = true,
 	.shared = true,
 	.prepare = set_look_alikes_prepare,

@@ -74,8 +74,7 @@ static int list_referrals_of_all(struct referrals_walk walk,
 				 Biomatch__V1__ListReferralsResponse *out)
 {
 	const char *after = call_text(walk.call, "page_token");
-	const Biomatch__V1__ListReferralsRequest *request =
-		(const void *)walk.call->request.message;
+	const Biomatch__V1__ListReferralsRequest *request = CALL_REQUEST(walk.call, ListReferrals);
 	const char *prefix = request->barred ? BARRED_PREFIX : REFERRALS_PREFIX;
 	char *token = walk.name + strlen(prefix);
 
@@ -119,18 +118,14 @@ static int list_referrals(struct service_call *call, struct outcome *outcome)
 }
 
 const struct rpc list_referrals_rpc = {
-	.path = "/biomatch.v1.CaseService/ListReferrals",
-	.operation = POLICY_CASES,
-	.officer = OFFICER_NEEDED,
-	.request = &biomatch__v1__list_referrals_request__descriptor,
-	.audit = true,
-	.prepare = list_referrals_prepare,
-	.read = list_referrals,
+	RPC_OF(CaseService, ListReferrals), .operation = POLICY_CASES,
+	.officer = OFFICER_NEEDED,          .audit = true,
+	.prepare = list_referrals_prepare,  .read = list_referrals,
 };
 
 static int lift_referral_prepare(struct service_call *call)
 {
-	const Biomatch__V1__LiftReferralRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__LiftReferralRequest *request = CALL_REQUEST(call, LiftReferral);
 	int error = call_check_text(call, "gallery", request->gallery, 1, GALLERY_NAME_MAX);
 
 	if (!error)
@@ -187,10 +182,9 @@ static void lift_referral_settle(struct service_call *call)
 }
 
 const struct rpc lift_referral_rpc = {
-	.path = "/biomatch.v1.CaseService/LiftReferral",
+	RPC_OF(CaseService, LiftReferral),
 	.operation = POLICY_CASES,
 	.officer = OFFICER_NEEDED,
-	.request = &biomatch__v1__lift_referral_request__descriptor,
 	.audit = true,
 	.shared = true,
 	.prepare = lift_referral_prepare,

@@ -58,7 +58,7 @@ static int undo_prepare_period(struct service_call *call, struct undo *undo)
 
 static int undo_prepare(struct service_call *call)
 {
-	const Biomatch__V1__UndoCameraRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__UndoCameraRequest *request = CALL_REQUEST(call, UndoCamera);
 	const char *token = request->page_token;
 	struct undo *undo = call->state;
 	struct policy_endpoint endpoint;
@@ -270,10 +270,9 @@ static void undo_settle(struct service_call *call)
 }
 
 const struct rpc undo_camera_rpc = {
-	.path = "/biomatch.v1.CaseService/UndoCamera",
+	RPC_OF(CaseService, UndoCamera),
 	.operation = POLICY_CASES,
 	.officer = OFFICER_NEEDED,
-	.request = &biomatch__v1__undo_camera_request__descriptor,
 	.state_size = sizeof(struct undo),
 	.audit = true,
 	.shared = true,

@@ -143,7 +143,7 @@ static void verdict_settle(struct service_call *call)
 
 static int decide_case_prepare(struct service_call *call)
 {
-	const Biomatch__V1__DecideCaseRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__DecideCaseRequest *request = CALL_REQUEST(call, DecideCase);
 	struct verdict *verdict = call->state;
 
 	verdict->request = (struct opinion_request){request->finding, request->candidates,
@@ -172,7 +172,7 @@ static bool decide_case_pass_on(const struct service_call *call, Biomatch__V1__C
 static int decide_case_check(struct service_call *call, struct db_txn *txn,
 			     const Biomatch__V1__Case *message)
 {
-	const Biomatch__V1__DecideCaseRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__DecideCaseRequest *request = CALL_REQUEST(call, DecideCase);
 	const int error = case_check_work(call, txn, message);
 
 	if (error || message->state != CASE_STATE(CLAIMED))
@@ -203,10 +203,9 @@ static int decide_case(struct service_call *call, struct db_txn *txn, struct out
 }
 
 const struct rpc decide_case_rpc = {
-	.path = "/biomatch.v1.CaseService/DecideCase",
+	RPC_OF(CaseService, DecideCase),
 	.operation = POLICY_CASES,
 	.officer = OFFICER_NEEDED,
-	.request = &biomatch__v1__decide_case_request__descriptor,
 	.state_size = sizeof(struct verdict),
 	.audit = true,
 	.shared = true,
@@ -220,7 +219,7 @@ const struct rpc decide_case_rpc = {
 
 static int review_case_prepare(struct service_call *call)
 {
-	const Biomatch__V1__ReviewCaseRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__ReviewCaseRequest *request = CALL_REQUEST(call, ReviewCase);
 	struct verdict *verdict = call->state;
 
 	verdict->request = (struct opinion_request){request->finding, request->candidates,
@@ -299,7 +298,7 @@ static int review_case_enrolment(struct service_call *call, struct db_txn *txn,
 static int review_case_check(struct service_call *call, struct db_txn *txn,
 			     const Biomatch__V1__Case *message)
 {
-	const Biomatch__V1__ReviewCaseRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__ReviewCaseRequest *request = CALL_REQUEST(call, ReviewCase);
 
 	if (message->decided_at && request->revision && request->revision != message->revision)
 		return BM_ECASECHANGED;
@@ -331,10 +330,9 @@ static int review_case(struct service_call *call, struct db_txn *txn, struct out
 }
 
 const struct rpc review_case_rpc = {
-	.path = "/biomatch.v1.CaseService/ReviewCase",
+	RPC_OF(CaseService, ReviewCase),
 	.operation = POLICY_CASES,
 	.officer = OFFICER_NEEDED,
-	.request = &biomatch__v1__review_case_request__descriptor,
 	.state_size = sizeof(struct verdict),
 	.audit = true,
 	.shared = true,

@@ -55,7 +55,7 @@ static int waits_allow(struct service_call *call, const char *name)
 
 static int waits_prepare(struct service_call *call)
 {
-	const Biomatch__V1__AwaitCaseRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__AwaitCaseRequest *request = CALL_REQUEST(call, AwaitCase);
 	int error = waits_allow(call, request->purpose);
 
 	if (!error)
@@ -69,7 +69,7 @@ static int waits_prepare(struct service_call *call)
 
 static int64_t waits_until_ns(const struct service_call *call)
 {
-	const Biomatch__V1__AwaitCaseRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__AwaitCaseRequest *request = CALL_REQUEST(call, AwaitCase);
 	const int64_t now_ns = clock_monotonic_ns(),
 		      left_ns = (call->client.deadline_ns - now_ns) / 4 * 3;
 	const int64_t asked_ms = request->wait_ms ? request->wait_ms : WAITS_DEFAULT_MS;
@@ -132,7 +132,7 @@ static void waits_warn_of_proxy(const struct service_call *call, const Biomatch_
 static int waits_judge(struct case_wait *wait, const Biomatch__V1__Case *message)
 {
 	const struct service_call *call = wait->call;
-	const Biomatch__V1__AwaitCaseRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__AwaitCaseRequest *request = CALL_REQUEST(call, AwaitCase);
 	const Biomatch__V1__CaseState state = prospect_state(call, message);
 
 	if (!captures_come_from(message, call->client.uri) ||
@@ -341,9 +341,8 @@ void waits_free(struct case_waits *waits)
 }
 
 const struct rpc await_case_rpc = {
-	.path = "/biomatch.v1.CaseService/AwaitCase",
+	RPC_OF(CaseService, AwaitCase),
 	.operation = POLICY_VERIFY,
-	.request = &biomatch__v1__await_case_request__descriptor,
 	.state_size = sizeof(struct case_wait),
 	.audit = true,
 	.prepare = waits_prepare,

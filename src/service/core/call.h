@@ -150,6 +150,12 @@ struct service_call {
 	struct call_times times;
 };
 
+/*
+ * Returns the request of a call of that method, or NULL if none is unpacked. A call of another
+ * method ends the process, so code that serves several RPCs compares rpc->request first.
+ */
+#define CALL_REQUEST(call, method) WIRE_AS_MUTABLE(WIRE_REQUEST_##method, (call)->request.message)
+
 /* The pack by which a call decides. */
 static inline const struct pack *call_pack(const struct service_call *call)
 {

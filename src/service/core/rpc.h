@@ -4,6 +4,7 @@
 #ifndef SERVICE_CORE_RPC_H
 #define SERVICE_CORE_RPC_H
 
+#include "net/wire/typed.h"
 #include "outcome.h"
 #include "policy/policy.h"
 #include "service/service.h"
@@ -104,6 +105,9 @@ struct rpc {
 	/* For a stream: what follows instead of the one response. */
 	const struct rpc_stream *stream;
 };
+
+/* Begins the initialiser of a struct rpc. */
+#define RPC_OF(service, method) .path = WIRE_PATH(service, method), .request = WIRE_REQUEST(method)
 
 /* Returns the operation under which a purpose would make the call. The purpose may be NULL. */
 static inline enum policy_operation rpc_operation(const struct rpc *rpc,

@@ -41,7 +41,7 @@ static int lost_load_moves(const struct lost *lost, struct db_txn *txn, struct l
 					    "UpdateEncounterGalleries"};
 	static const char *const done = "DONE";
 	const Biomatch__V1__RepeatErasuresRequest *request =
-		(const void *)lost->call->request.message;
+		CALL_REQUEST(lost->call, RepeatErasures);
 	struct audit_filter filter = {.from_ms = lost->events[0].earliest_ms,
 				      .before_ms = INT64_MAX,
 				      .operations = (char *const *)(uintptr_t)moves,

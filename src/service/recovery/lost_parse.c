@@ -178,7 +178,7 @@ static int lost_parse_handle(struct lost *lost, ProtobufCBinaryData sealed)
 
 int lost_parse(struct service_call *call, struct lost *lost)
 {
-	const Biomatch__V1__RepeatErasuresRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__RepeatErasuresRequest *request = CALL_REQUEST(call, RepeatErasures);
 	int error = 0;
 
 	if (request->end) {

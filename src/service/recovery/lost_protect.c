@@ -116,7 +116,7 @@ int lost_protect(const struct lost *lost, struct db_txn *txn, const struct lost_
 		 uint32_t *repeated)
 {
 	const Biomatch__V1__RepeatErasuresRequest *request =
-		(const void *)lost->call->request.message;
+		CALL_REQUEST(lost->call, RepeatErasures);
 	const struct service *service = lost->call->service;
 	struct lost_protection *protection = event->protection;
 	struct protect_item item = {0};

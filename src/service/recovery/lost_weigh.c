@@ -265,7 +265,7 @@ static int weigh_deactivation(const struct lost *lost, struct db_txn *txn,
 			      struct lost_encounter *one)
 {
 	const Biomatch__V1__RepeatErasuresRequest *request =
-		(const void *)lost->call->request.message;
+		CALL_REQUEST(lost->call, RepeatErasures);
 	struct weighing w = {lost,
 			     txn,
 			     .from_ms = one->deactivated_by->earliest_ms,

@@ -38,7 +38,7 @@ static bool pseudonyms_are_sorted(ProtobufCBinaryData prefixes)
 
 static int pseudonyms_prepare(struct service_call *call)
 {
-	const Biomatch__V1__FindPseudonymsRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__FindPseudonymsRequest *request = CALL_REQUEST(call, FindPseudonyms);
 	struct pseudonyms *walk = call->state;
 	Biomatch__V1__RecoveryHandle *token;
 	int error = call_check_text(call, "gallery", request->gallery, 1, GALLERY_NAME_MAX);
@@ -72,7 +72,7 @@ static int pseudonyms_seal(struct service_call *call, char *subject, ProtobufCBi
 
 static int pseudonyms_try(struct service_call *call, char *subject)
 {
-	const Biomatch__V1__FindPseudonymsRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__FindPseudonymsRequest *request = CALL_REQUEST(call, FindPseudonyms);
 	const size_t n = request->prefixes.len / PREFIX_LEN;
 	struct pseudonyms *walk = call->state;
 	Biomatch__V1__FoundPseudonym *found;
@@ -163,9 +163,8 @@ static int pseudonyms_read(struct service_call *call, struct outcome *outcome)
 }
 
 const struct rpc find_pseudonyms_rpc = {
-	.path = "/biomatch.v1.RecoveryService/FindPseudonyms",
+	RPC_OF(RecoveryService, FindPseudonyms),
 	.operation = POLICY_ADMIN,
-	.request = &biomatch__v1__find_pseudonyms_request__descriptor,
 	.audit = true,
 	.state_size = sizeof(struct pseudonyms),
 	.prepare = pseudonyms_prepare,

@@ -13,7 +13,7 @@
 
 static int repeat_prepare(struct service_call *call)
 {
-	const Biomatch__V1__RepeatErasuresRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__RepeatErasuresRequest *request = CALL_REQUEST(call, RepeatErasures);
 	int error = call_allow(call, call_text(call, "purpose"), NULL);
 
 	/* If no administrator may delete, one of them still has to be able to open the gates. */
@@ -24,7 +24,7 @@ static int repeat_prepare(struct service_call *call)
 
 static int repeat_read(struct service_call *call, struct outcome *outcome)
 {
-	const Biomatch__V1__RepeatErasuresRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__RepeatErasuresRequest *request = CALL_REQUEST(call, RepeatErasures);
 	struct gallery_snapshot *snapshot;
 	int error;
 
@@ -74,7 +74,7 @@ static int repeat_leave_entry(const struct service_call *call, struct db_txn *tx
 static int repeat_change(const struct service_call *call, struct db_txn *txn,
 			 const struct lost_event *event, struct gallery_change *change)
 {
-	const Biomatch__V1__RepeatErasuresRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__RepeatErasuresRequest *request = CALL_REQUEST(call, RepeatErasures);
 	struct gallery_outcome made = {0};
 	struct db_txn nested;
 	int error = db_begin_nested(txn, &nested);
@@ -248,7 +248,7 @@ static int repeat_for_gallery(struct service_call *call, struct db_txn *txn,
 			      const struct lost_event *event,
 			      Biomatch__V1__RepeatErasuresResponse *out)
 {
-	const Biomatch__V1__RepeatErasuresRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__RepeatErasuresRequest *request = CALL_REQUEST(call, RepeatErasures);
 	struct gallery_change change = {.kind = GALLERY_DROP,
 					.gallery = event->entry->galleries[0]};
 	struct gallery_info gallery;
@@ -267,7 +267,7 @@ static int repeat_for_gallery(struct service_call *call, struct db_txn *txn,
 
 static int repeat_apply(struct service_call *call, struct db_txn *txn, struct outcome *outcome)
 {
-	const Biomatch__V1__RepeatErasuresRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__RepeatErasuresRequest *request = CALL_REQUEST(call, RepeatErasures);
 	Biomatch__V1__RepeatErasuresResponse *out =
 		call_message(call, &biomatch__v1__repeat_erasures_response__descriptor);
 	const struct lost *lost = call->state;
@@ -312,9 +312,8 @@ static void repeat_settle(struct service_call *call)
 }
 
 const struct rpc repeat_erasures_rpc = {
-	.path = "/biomatch.v1.RecoveryService/RepeatErasures",
+	RPC_OF(RecoveryService, RepeatErasures),
 	.operation = POLICY_ADMIN,
-	.request = &biomatch__v1__repeat_erasures_request__descriptor,
 	.audit = true,
 	.shared = true,
 	.state_size = sizeof(struct lost),

@@ -28,7 +28,7 @@ static int restores_take(void *ctx, struct bytes entry)
 
 static int restores_look_up(struct service_call *call, struct db_txn *txn, ProtobufCBinaryData *out)
 {
-	const Biomatch__V1__ListRestoresRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__ListRestoresRequest *request = CALL_REQUEST(call, ListRestores);
 	int error;
 
 	if (request->n_receipts > RESTORES_RECEIPTS)
@@ -66,7 +66,7 @@ static int restores_describe_loss(struct service_call *call, struct db_txn *txn,
 
 static int restores_read(struct service_call *call, struct outcome *outcome)
 {
-	const Biomatch__V1__ListRestoresRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__ListRestoresRequest *request = CALL_REQUEST(call, ListRestores);
 	Biomatch__V1__ListRestoresResponse *out = call->state;
 	char *operation = (char *)(uintptr_t)AUDIT_RESTORE;
 	const struct audit_filter filter = {.from_ms = INT64_MIN,
@@ -101,9 +101,8 @@ static int restores_read(struct service_call *call, struct outcome *outcome)
 }
 
 const struct rpc list_restores_rpc = {
-	.path = "/biomatch.v1.RecoveryService/ListRestores",
+	RPC_OF(RecoveryService, ListRestores),
 	.operation = POLICY_ADMIN,
-	.request = &biomatch__v1__list_restores_request__descriptor,
 	.audit = true,
 	.state_size = sizeof(Biomatch__V1__ListRestoresResponse),
 	.prepare = restores_prepare,

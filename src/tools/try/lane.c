@@ -10,6 +10,7 @@
 
 #include "base/parse.h"
 #include "biomatch/v1/lane_service.pb-c.h"
+#include "net/wire/typed.h"
 #include "relay.h"
 
 struct lane {
@@ -47,7 +48,7 @@ static void lane_answer(struct lane *lane, int error, const struct biomatch_stat
 
 static int lane_collect(void *ctx, const ProtobufCMessage *message)
 {
-	const Biomatch__V1__WalkResponse *response = (const void *)message;
+	const Biomatch__V1__WalkResponse *response = WIRE_AS(WalkResponse, message);
 	struct lane *lane = ctx;
 	const int error = job_append(lane->news, message);
 
@@ -109,8 +110,9 @@ static void lane_stream(struct lane *lane)
 	error = lane->news ? lane_frame(lane, &first) : BM_ENOMEM;
 	if (!error && first)
 		error = biomatch_client_stream(
-			lane->thread->client, "/biomatch.v1.LaneService/Walk", first,
-			&biomatch__v1__walk_response__descriptor, &stream, &arena, &status);
+			lane->thread->client,
+			WIRE_CALL(LaneService, Walk, WIRE_AS(WalkRequest, first)), &stream, &arena,
+			&status);
 	if (lane->successor && lane->job)
 		lane_refuse(lane, lane->job);
 	else

@@ -97,9 +97,8 @@ static int fetch_certificate_read(struct service_call *call, struct outcome *out
 }
 
 const struct rpc fetch_certificate_rpc = {
-	.path = "/biomatch.node.v1.CertificateService/FetchCertificate",
+	RPC_OF(CertificateService, FetchCertificate),
 	.access = ACCESS_ALL,
-	.request = &biomatch__node__v1__fetch_certificate_request__descriptor,
 	.prepare = fetch_certificate_prepare,
 	.read = fetch_certificate_read,
 };

@@ -11,7 +11,6 @@
 #include "service/replication/standby/link.h"
 #include "service/replication/standby/pair.h"
 
-#define OFFER_PATH     "/biomatch.node.v1.CertificateService/OfferCertificates"
 #define OFFER_CALL_MS  5000
 #define OFFER_AGAIN_MS 2000
 /* No certificate ends after the year 9999. */
@@ -20,7 +19,7 @@
 static int offer_certificates_prepare(struct service_call *call)
 {
 	const Biomatch__Node__V1__OfferCertificatesRequest *request =
-		(const void *)call->request.message;
+		CALL_REQUEST(call, OfferCertificates);
 	const int error = call_allow(call, request->purpose, NULL);
 
 	call->item.priority = BATCH_BULK;
@@ -32,7 +31,7 @@ static int offer_certificates_prepare(struct service_call *call)
 static int offer_certificates_accept(struct service_call *call, struct outcome *outcome)
 {
 	const Biomatch__Node__V1__OfferCertificatesRequest *request =
-		(const void *)call->request.message;
+		CALL_REQUEST(call, OfferCertificates);
 	struct certificates *all = call->service->certificates;
 	int error = 0;
 
@@ -53,9 +52,8 @@ static int offer_certificates_accept(struct service_call *call, struct outcome *
 }
 
 const struct rpc offer_certificates_rpc = {
-	.path = OFFER_PATH,
+	RPC_OF(CertificateService, OfferCertificates),
 	.operation = POLICY_FOLLOW,
-	.request = &biomatch__node__v1__offer_certificates_request__descriptor,
 	.prepare = offer_certificates_prepare,
 	.read = offer_certificates_accept,
 };
@@ -85,8 +83,8 @@ static int offer_certificates_send(struct job_step *step, struct link *link, str
 		machines[request.n_machines++] = &one->facts;
 	request.machines = machines;
 	request.purpose = (char *)(uintptr_t)link->service->options.leader.purpose;
-	error = biomatch_client_call(link->client, OFFER_PATH, &request.base,
-				     &biomatch__node__v1__offer_certificates_response__descriptor,
+	error = biomatch_client_call(link->client,
+				     WIRE_CALL(CertificateService, OfferCertificates, &request),
 				     OFFER_CALL_MS, &link->arena, &reply, &status);
 	if (error || biomatch_status_is_retryable(&status))
 		return error;

@@ -13,7 +13,7 @@
 
 static int rights_prepare(struct service_call *call)
 {
-	const Biomatch__V1__ListRightsRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__ListRightsRequest *request = CALL_REQUEST(call, ListRights);
 	int error = 0;
 
 	if (!request->n_purposes || request->n_purposes > RIGHTS_PURPOSES)
@@ -96,7 +96,7 @@ static int rights_add_purpose(struct service_call *call, char *name,
 
 static int rights_read(struct service_call *call, struct outcome *outcome)
 {
-	const Biomatch__V1__ListRightsRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__ListRightsRequest *request = CALL_REQUEST(call, ListRights);
 	Biomatch__V1__ListRightsResponse *out =
 		call_message(call, &biomatch__v1__list_rights_response__descriptor);
 	struct policy_endpoint endpoint;
@@ -115,9 +115,8 @@ static int rights_read(struct service_call *call, struct outcome *outcome)
 }
 
 const struct rpc list_rights_rpc = {
-	.path = "/biomatch.v1.OfficerService/ListRights",
+	RPC_OF(OfficerService, ListRights),
 	.operation = POLICY_CASES,
-	.request = &biomatch__v1__list_rights_request__descriptor,
 	.prepare = rights_prepare,
 	.read = rights_read,
 };

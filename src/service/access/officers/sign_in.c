@@ -283,7 +283,7 @@ static int sign_in_begin(struct service_call *call, const json_t *metadata,
 
 static int begin_sign_in(struct service_call *call, struct outcome *outcome)
 {
-	const Biomatch__V1__BeginSignInRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__BeginSignInRequest *request = CALL_REQUEST(call, BeginSignIn);
 	Biomatch__V1__BeginSignInResponse *out =
 		call_message(call, &biomatch__v1__begin_sign_in_response__descriptor);
 	Biomatch__V1__SignInTicket ticket = BIOMATCH__V1__SIGN_IN_TICKET__INIT;
@@ -310,17 +310,14 @@ static int begin_sign_in(struct service_call *call, struct outcome *outcome)
 }
 
 const struct rpc begin_sign_in_rpc = {
-	.path = "/biomatch.v1.OfficerService/BeginSignIn",
-	.operation = POLICY_CASES,
-	.request = &biomatch__v1__begin_sign_in_request__descriptor,
-	.prepare = sign_in_prepare,
-	.read = begin_sign_in,
+	RPC_OF(OfficerService, BeginSignIn), .operation = POLICY_CASES,
+	.prepare = sign_in_prepare,          .read = begin_sign_in,
 	.read_pool = sign_in_pool,
 };
 
 static int sign_in_read_ticket(struct service_call *call, const Biomatch__V1__SignInTicket **out)
 {
-	const Biomatch__V1__FinishSignInRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__FinishSignInRequest *request = CALL_REQUEST(call, FinishSignIn);
 	ProtobufCMessage *message;
 	int error = officer_unseal(call, SIGN_IN_TICKET, request->ticket,
 				   &biomatch__v1__sign_in_ticket__descriptor, &message);
@@ -426,13 +423,8 @@ static int finish_sign_in(struct service_call *call, struct outcome *outcome)
 }
 
 const struct rpc finish_sign_in_rpc = {
-	.path = "/biomatch.v1.OfficerService/FinishSignIn",
-	.operation = POLICY_CASES,
-	.request = &biomatch__v1__finish_sign_in_request__descriptor,
-	.audit = true,
-	.prepare = sign_in_prepare,
-	.read = finish_sign_in,
-	.read_pool = sign_in_pool,
+	RPC_OF(OfficerService, FinishSignIn), .operation = POLICY_CASES, .audit = true,
+	.prepare = sign_in_prepare,           .read = finish_sign_in,    .read_pool = sign_in_pool,
 };
 
 static int get_officer_prepare(struct service_call *call)
@@ -464,9 +456,8 @@ static int get_officer(struct service_call *call, struct outcome *outcome)
 }
 
 const struct rpc get_officer_rpc = {
-	.path = "/biomatch.v1.OfficerService/GetOfficer",
+	RPC_OF(OfficerService, GetOfficer),
 	.operation = POLICY_CASES,
-	.request = &biomatch__v1__get_officer_request__descriptor,
 	.prepare = get_officer_prepare,
 	.decide = get_officer,
 };

@@ -43,9 +43,8 @@ static int sign_out_apply(struct service_call *call, struct db_txn *txn, struct 
 }
 
 const struct rpc sign_out_rpc = {
-	.path = "/biomatch.v1.OfficerService/SignOut",
+	RPC_OF(OfficerService, SignOut),
 	.operation = POLICY_CASES,
-	.request = &biomatch__v1__sign_out_request__descriptor,
 	.state_size = sizeof(struct sign_out),
 	.audit = true,
 	.shared = true,
@@ -55,7 +54,7 @@ const struct rpc sign_out_rpc = {
 
 static int end_sign_in_prepare(struct service_call *call)
 {
-	const Biomatch__V1__EndSignInRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__EndSignInRequest *request = CALL_REQUEST(call, EndSignIn);
 	int error = call_check_text(call, "signed_out", request->signed_out, 1, SIGN_OUT_ID_MAX);
 
 	if (!error)
@@ -73,10 +72,9 @@ static int end_sign_in_apply(struct service_call *call, struct db_txn *txn, stru
 
 /* It only takes rights away, and may be urgent, so the administrator need not be named. */
 const struct rpc end_sign_in_rpc = {
-	.path = "/biomatch.v1.OfficerService/EndSignIn",
+	RPC_OF(OfficerService, EndSignIn),
 	.operation = POLICY_ADMIN,
 	.officer = OFFICER_NOTED,
-	.request = &biomatch__v1__end_sign_in_request__descriptor,
 	.audit = true,
 	.shared = true,
 	.prepare = end_sign_in_prepare,

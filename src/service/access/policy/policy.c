@@ -61,7 +61,7 @@ static int policy_parse_text(struct service_call *call, const char *text, struct
 
 static int policy_prepare_proposal(struct service_call *call)
 {
-	const Biomatch__V1__ProposePolicyRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__ProposePolicyRequest *request = CALL_REQUEST(call, ProposePolicy);
 	struct decision *decision = call->state;
 	int error = policy_prepare_change(call, request->purpose, request->request_id);
 
@@ -207,7 +207,7 @@ static int policy_compare_texts(struct service_call *call, struct db_txn *txn, c
 static int policy_examine(struct service_call *call, struct db_txn *txn,
 			  const Biomatch__V1__ListPoliciesResponse *history)
 {
-	const Biomatch__V1__ProposePolicyRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__ProposePolicyRequest *request = CALL_REQUEST(call, ProposePolicy);
 	const Biomatch__V1__PolicyVersion *last = versions_last_approved(history);
 	struct decision *decision = call->state;
 	Biomatch__V1__GetPolicyResponse *base, *earlier;
@@ -324,10 +324,9 @@ static int policy_apply_proposal(struct service_call *call, struct db_txn *txn,
 }
 
 const struct rpc propose_policy_rpc = {
-	.path = "/biomatch.v1.PolicyService/ProposePolicy",
+	RPC_OF(PolicyService, ProposePolicy),
 	.operation = POLICY_PROPOSE_POLICY,
 	.officer = OFFICER_NEEDED,
-	.request = &biomatch__v1__propose_policy_request__descriptor,
 	.state_size = sizeof(struct decision),
 	.audit = true,
 	.shared = true,
@@ -338,7 +337,7 @@ const struct rpc propose_policy_rpc = {
 
 static int policy_prepare_approval(struct service_call *call)
 {
-	const Biomatch__V1__ApprovePolicyRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__ApprovePolicyRequest *request = CALL_REQUEST(call, ApprovePolicy);
 
 	return policy_prepare_change(call, request->purpose, request->request_id);
 }
@@ -362,7 +361,7 @@ static int policy_check_rights(struct service_call *call, const char *text,
 static int policy_check_approval(struct service_call *call, struct db_txn *txn,
 				 const Biomatch__V1__ListPoliciesResponse *history)
 {
-	const Biomatch__V1__ApprovePolicyRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__ApprovePolicyRequest *request = CALL_REQUEST(call, ApprovePolicy);
 	const Biomatch__V1__PolicyVersion *version = versions_find(history, request->number);
 	const Biomatch__V1__PolicyVersion *last = versions_last_approved(history);
 	struct decision *decision = call->state;
@@ -407,7 +406,7 @@ static int policy_read_approval(struct service_call *call, struct outcome *outco
 static int policy_apply_approval(struct service_call *call, struct db_txn *txn,
 				 struct outcome *outcome)
 {
-	const Biomatch__V1__ApprovePolicyRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__ApprovePolicyRequest *request = CALL_REQUEST(call, ApprovePolicy);
 	Biomatch__V1__ApprovePolicyResponse *out =
 		call_message(call, &biomatch__v1__approve_policy_response__descriptor);
 	int64_t now_ms = clock_wall_ms(), active_ms = 0;
@@ -438,10 +437,9 @@ static int policy_apply_approval(struct service_call *call, struct db_txn *txn,
 }
 
 const struct rpc approve_policy_rpc = {
-	.path = "/biomatch.v1.PolicyService/ApprovePolicy",
+	RPC_OF(PolicyService, ApprovePolicy),
 	.operation = POLICY_APPROVE_POLICY,
 	.officer = OFFICER_NEEDED,
-	.request = &biomatch__v1__approve_policy_request__descriptor,
 	.state_size = sizeof(struct decision),
 	.audit = true,
 	.shared = true,
@@ -559,7 +557,7 @@ static int policy_get_file(struct service_call *call, Biomatch__V1__GetPolicyRes
 
 static int policy_get(struct service_call *call, struct outcome *outcome)
 {
-	const Biomatch__V1__GetPolicyRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__GetPolicyRequest *request = CALL_REQUEST(call, GetPolicy);
 	uint64_t number = request->number ? request->number : call->policy->number;
 	Biomatch__V1__GetPolicyResponse *out = NULL;
 	int error = number ? policy_get_stored(call, number, &out) : policy_get_file(call, &out);
@@ -570,9 +568,8 @@ static int policy_get(struct service_call *call, struct outcome *outcome)
 }
 
 const struct rpc get_policy_rpc = {
-	.path = "/biomatch.v1.PolicyService/GetPolicy",
+	RPC_OF(PolicyService, GetPolicy),
 	.operation = POLICY_READ_POLICY,
-	.request = &biomatch__v1__get_policy_request__descriptor,
 	.audit = true,
 	.prepare = policy_prepare_read,
 	.read = policy_get,
@@ -604,9 +601,8 @@ static int policy_list(struct service_call *call, struct outcome *outcome)
 }
 
 const struct rpc list_policies_rpc = {
-	.path = "/biomatch.v1.PolicyService/ListPolicies",
+	RPC_OF(PolicyService, ListPolicies),
 	.operation = POLICY_READ_POLICY,
-	.request = &biomatch__v1__list_policies_request__descriptor,
 	.audit = true,
 	.prepare = policy_prepare_read,
 	.read = policy_list,

@@ -63,7 +63,7 @@ static int reload_ask(struct service_call *call, struct service_reload wish,
 
 static int reload_read(struct service_call *call, struct outcome *outcome)
 {
-	const Biomatch__V1__ReloadRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__ReloadRequest *request = CALL_REQUEST(call, Reload);
 	const struct service_reload wish = {.forces = request->force, .confirms = request->confirm};
 	Biomatch__V1__ReloadResponse *out =
 		call_message(call, &biomatch__v1__reload_response__descriptor);
@@ -76,7 +76,7 @@ static int reload_read(struct service_call *call, struct outcome *outcome)
 
 static int reload_preview(struct service_call *call, struct outcome *outcome)
 {
-	const Biomatch__V1__PreviewReloadRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__PreviewReloadRequest *request = CALL_REQUEST(call, PreviewReload);
 	const struct service_reload wish = {
 		.forces = request->force, .confirms = request->confirm, .is_dry_run = true};
 	Biomatch__V1__PreviewReloadResponse *out =
@@ -89,18 +89,13 @@ static int reload_preview(struct service_call *call, struct outcome *outcome)
 }
 
 const struct rpc reload_rpc = {
-	.path = "/biomatch.v1.AdminService/Reload",
-	.operation = POLICY_ADMIN,
-	.request = &biomatch__v1__reload_request__descriptor,
-	.audit = true,
-	.prepare = reload_prepare,
-	.read = reload_read,
+	RPC_OF(AdminService, Reload), .operation = POLICY_ADMIN, .audit = true,
+	.prepare = reload_prepare,    .read = reload_read,
 };
 
 const struct rpc preview_reload_rpc = {
-	.path = "/biomatch.v1.AdminService/PreviewReload",
+	RPC_OF(AdminService, PreviewReload),
 	.operation = POLICY_ADMIN,
-	.request = &biomatch__v1__preview_reload_request__descriptor,
 	.prepare = reload_prepare,
 	.read = reload_preview,
 };

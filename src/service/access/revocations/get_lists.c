@@ -11,7 +11,7 @@
 static int get_lists_prepare(struct service_call *call)
 {
 	const Biomatch__Node__V1__GetRevocationsRequest *request =
-		(const void *)call->request.message;
+		CALL_REQUEST(call, GetRevocations);
 
 	call->item.priority = BATCH_BULK;
 	if (request->id.len && request->id.len != sizeof(struct crl_id))
@@ -56,7 +56,7 @@ static int get_lists_part(struct service_call *call, const void *id, size_t offs
 static int get_lists_read(struct service_call *call, struct outcome *outcome)
 {
 	const Biomatch__Node__V1__GetRevocationsRequest *request =
-		(const void *)call->request.message;
+		CALL_REQUEST(call, GetRevocations);
 	Biomatch__Node__V1__GetRevocationsResponse *out =
 		call_message(call, &biomatch__node__v1__get_revocations_response__descriptor);
 
@@ -70,9 +70,8 @@ static int get_lists_read(struct service_call *call, struct outcome *outcome)
 }
 
 const struct rpc get_revocations_rpc = {
-	.path = "/biomatch.node.v1.RevocationService/GetRevocations",
+	RPC_OF(RevocationService, GetRevocations),
 	.access = ACCESS_ALL,
-	.request = &biomatch__node__v1__get_revocations_request__descriptor,
 	.prepare = get_lists_prepare,
 	.read = get_lists_read,
 };

@@ -9,7 +9,6 @@
 #include "service/replication/standby/pair.h"
 #include "stored_lists.h"
 
-#define OFFER_PATH       "/biomatch.node.v1.RevocationService/OfferRevocations"
 #define OFFER_CALL_MS    5000
 #define OFFER_AGAIN_MS   3000
 #define OFFER_REFUSED_MS 30000
@@ -17,7 +16,7 @@
 static int offer_lists_prepare(struct service_call *call)
 {
 	const Biomatch__Node__V1__OfferRevocationsRequest *request =
-		(const void *)call->request.message;
+		CALL_REQUEST(call, OfferRevocations);
 	const int error = call_allow(call, request->purpose, NULL);
 
 	call->item.priority = BATCH_BULK;
@@ -29,7 +28,7 @@ static int offer_lists_prepare(struct service_call *call)
 static int offer_lists_accept(struct service_call *call, struct outcome *outcome)
 {
 	const Biomatch__Node__V1__OfferRevocationsRequest *request =
-		(const void *)call->request.message;
+		CALL_REQUEST(call, OfferRevocations);
 	struct crls *crls = call->service->options.crls;
 	const int error =
 		crls ? crls_add(crls, (struct bytes){request->list.data, request->list.len})
@@ -47,9 +46,8 @@ static int offer_lists_accept(struct service_call *call, struct outcome *outcome
 }
 
 const struct rpc offer_revocations_rpc = {
-	.path = OFFER_PATH,
+	RPC_OF(RevocationService, OfferRevocations),
 	.operation = POLICY_FOLLOW,
-	.request = &biomatch__node__v1__offer_revocations_request__descriptor,
 	.prepare = offer_lists_prepare,
 	.read = offer_lists_accept,
 };
@@ -88,8 +86,8 @@ static int offer_lists_send(struct job_step *step, struct link *link, const stru
 	if (error)
 		return error;
 	request.purpose = (char *)(uintptr_t)options->leader.purpose;
-	error = biomatch_client_call(link->client, OFFER_PATH, &request.base,
-				     &biomatch__node__v1__offer_revocations_response__descriptor,
+	error = biomatch_client_call(link->client,
+				     WIRE_CALL(RevocationService, OfferRevocations, &request),
 				     OFFER_CALL_MS, &link->arena, &reply, &status);
 	free(request.list.data);
 	if (!error && status.code != GRPC_OK && !biomatch_status_is_retryable(&status)) {

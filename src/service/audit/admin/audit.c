@@ -21,7 +21,7 @@
 static int checkpoint_prepare(struct service_call *call)
 {
 	const Biomatch__V1__CreateAuditCheckpointRequest *request =
-		(const void *)call->request.message;
+		CALL_REQUEST(call, CreateAuditCheckpoint);
 	int error = call_allow(call, request->purpose, NULL);
 
 	return error ? error : call_check_request_id(call, request->request_id);
@@ -122,10 +122,9 @@ static int checkpoint_apply(struct service_call *call, struct db_txn *txn, struc
 }
 
 const struct rpc create_audit_checkpoint_rpc = {
-	.path = "/biomatch.v1.AdminService/CreateAuditCheckpoint",
+	RPC_OF(AdminService, CreateAuditCheckpoint),
 	.operation = POLICY_AUDIT,
 	.serves_archive = true,
-	.request = &biomatch__v1__create_audit_checkpoint_request__descriptor,
 	.audit = true,
 	.state_size = sizeof(struct checkpoint),
 	.prepare = checkpoint_prepare,
@@ -135,7 +134,7 @@ const struct rpc create_audit_checkpoint_rpc = {
 
 static int export_audit_prepare(struct service_call *call)
 {
-	const Biomatch__V1__ExportAuditRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__ExportAuditRequest *request = CALL_REQUEST(call, ExportAudit);
 
 	if (request->page_size > PAGE_MAX)
 		return call_failf(call, BM_EINVAL, "page_size", "at most %d entries a page",
@@ -174,7 +173,7 @@ static int audit_read_page(struct service_call *call, struct db_txn *txn, uint64
 static int export_audit_page(struct service_call *call, struct db_txn *txn,
 			     Biomatch__V1__ExportAuditResponse *out)
 {
-	const Biomatch__V1__ExportAuditRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__ExportAuditRequest *request = CALL_REQUEST(call, ExportAudit);
 	int error = audit_first(txn, &out->oldest_entry);
 	const uint64_t first = request->first ?: out->oldest_entry;
 	size_t max = request->page_size ?: PAGE_MAX;
@@ -249,7 +248,7 @@ static int export_audit_rules(struct service_call *call, struct gallery_snapshot
 
 static int export_audit(struct service_call *call, struct outcome *outcome)
 {
-	const Biomatch__V1__ExportAuditRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__ExportAuditRequest *request = CALL_REQUEST(call, ExportAudit);
 	Biomatch__V1__ExportAuditResponse *out =
 		call_message(call, &biomatch__v1__export_audit_response__descriptor);
 	struct gallery_snapshot *snapshot;
@@ -269,10 +268,9 @@ static int export_audit(struct service_call *call, struct outcome *outcome)
 }
 
 const struct rpc export_audit_rpc = {
-	.path = "/biomatch.v1.AdminService/ExportAudit",
+	RPC_OF(AdminService, ExportAudit),
 	.operation = POLICY_AUDIT,
 	.serves_archive = true,
-	.request = &biomatch__v1__export_audit_request__descriptor,
 	.audit = true,
 	.prepare = export_audit_prepare,
 	.read = export_audit,
@@ -280,7 +278,7 @@ const struct rpc export_audit_rpc = {
 
 static int follow_audit_prepare(struct service_call *call)
 {
-	const Biomatch__V1__FollowAuditRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__FollowAuditRequest *request = CALL_REQUEST(call, FollowAudit);
 	const Biomatch__V1__Receipt *after = request->after;
 	int error = call_allow(call, request->purpose, NULL);
 
@@ -297,7 +295,7 @@ static int follow_audit_prepare(struct service_call *call)
 static int follow_audit_first(struct service_call *call, struct db_txn *txn, uint64_t *first,
 			      uint64_t *newest)
 {
-	const Biomatch__V1__FollowAuditRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__FollowAuditRequest *request = CALL_REQUEST(call, FollowAudit);
 	const char *field = request->after ? "after" : "first";
 	struct audit_receipt after;
 	uint64_t oldest;
@@ -362,17 +360,13 @@ static int follow_audit(struct service_call *call, struct outcome *outcome)
 }
 
 const struct rpc follow_audit_rpc = {
-	.path = "/biomatch.v1.AdminService/FollowAudit",
-	.operation = POLICY_AUDIT,
-	.request = &biomatch__v1__follow_audit_request__descriptor,
-	.audit = true,
-	.prepare = follow_audit_prepare,
-	.read = follow_audit,
+	RPC_OF(AdminService, FollowAudit), .operation = POLICY_AUDIT, .audit = true,
+	.prepare = follow_audit_prepare,   .read = follow_audit,
 };
 
 static int prune_prepare(struct service_call *call)
 {
-	const Biomatch__V1__PruneAuditRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__PruneAuditRequest *request = CALL_REQUEST(call, PruneAudit);
 	int error = call_allow(call, request->purpose, NULL);
 
 	if (*request->node || (!error && due_limits(call)))
@@ -394,7 +388,7 @@ static uint64_t prune_max(const Biomatch__V1__PruneAuditRequest *request)
  * disk. */
 static int prune_prefetch(struct service_call *call)
 {
-	const Biomatch__V1__PruneAuditRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__PruneAuditRequest *request = CALL_REQUEST(call, PruneAudit);
 	struct bytes entry;
 	struct db_txn txn;
 	uint64_t first;
@@ -446,7 +440,7 @@ static int prune_count(struct service_call *call, const char *node, struct prune
 
 static int prune_read(struct service_call *call, struct outcome *outcome)
 {
-	const Biomatch__V1__PruneAuditRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__PruneAuditRequest *request = CALL_REQUEST(call, PruneAudit);
 	struct prune *prune = call->state;
 	const int error = due_limits(call) ? due_check_pruning(call, request->node,
 							       request->checkpoint->sequence)
@@ -470,7 +464,7 @@ static int prune_own(struct service_call *call, struct db_txn *txn, struct prune
 	if (log.is_shared && log.audit < prune->checkpoint.sequence)
 		return call_fail(call, BM_ELOG, "checkpoint", NULL);
 	return prune_explain(call, audit_prune(txn, &prune->checkpoint,
-					       prune_max((const void *)call->request.message),
+					       prune_max(CALL_REQUEST(call, PruneAudit)),
 					       &prune->out.pruned, &prune->out.left));
 }
 
@@ -496,10 +490,9 @@ static int prune_apply(struct service_call *call, struct db_txn *txn, struct out
 
 /* Not the auditors': who prunes is not who keeps the export. */
 const struct rpc prune_audit_rpc = {
-	.path = "/biomatch.v1.AdminService/PruneAudit",
+	RPC_OF(AdminService, PruneAudit),
 	.operation = POLICY_ADMIN,
 	.serves_archive = true,
-	.request = &biomatch__v1__prune_audit_request__descriptor,
 	.audit = true,
 	.state_size = sizeof(struct prune),
 	.prepare = prune_prepare,

@@ -125,7 +125,7 @@ static int query_check_gallery(struct service_call *call, const char *name)
 
 static int query_prepare(struct service_call *call)
 {
-	const Biomatch__V1__QueryAuditRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__QueryAuditRequest *request = CALL_REQUEST(call, QueryAudit);
 	struct query *query = call->state;
 	int error = query_check_subject(call, request, query);
 
@@ -183,7 +183,7 @@ static int query_check_first(struct service_call *call, uint64_t first)
 
 static int query_search(struct service_call *call)
 {
-	const Biomatch__V1__QueryAuditRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__QueryAuditRequest *request = CALL_REQUEST(call, QueryAudit);
 	struct query *query = call->state;
 	struct audit_search search = {.filter = &query->filter,
 				      .take = query_take,
@@ -203,7 +203,7 @@ static int query_search(struct service_call *call)
 
 static int query_page(struct service_call *call, Biomatch__V1__QueryAuditResponse *out)
 {
-	const Biomatch__V1__QueryAuditRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__QueryAuditRequest *request = CALL_REQUEST(call, QueryAudit);
 	struct query *query = call->state;
 	struct audit_filter *filter = &query->filter;
 	int error = evidence_survey(query->evidence, filter->from_ms);
@@ -232,7 +232,7 @@ static int query_page(struct service_call *call, Biomatch__V1__QueryAuditRespons
 
 static int query_audit(struct service_call *call, struct outcome *outcome)
 {
-	const Biomatch__V1__QueryAuditRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__QueryAuditRequest *request = CALL_REQUEST(call, QueryAudit);
 	Biomatch__V1__QueryAuditResponse *out =
 		call_message(call, &biomatch__v1__query_audit_response__descriptor);
 	struct query *query = call->state;
@@ -252,11 +252,6 @@ static int query_audit(struct service_call *call, struct outcome *outcome)
 }
 
 const struct rpc query_audit_rpc = {
-	.path = "/biomatch.v1.AdminService/QueryAudit",
-	.operation = POLICY_AUDIT,
-	.request = &biomatch__v1__query_audit_request__descriptor,
-	.audit = true,
-	.state_size = sizeof(struct query),
-	.prepare = query_prepare,
-	.read = query_audit,
+	RPC_OF(AdminService, QueryAudit),   .operation = POLICY_AUDIT, .audit = true,
+	.state_size = sizeof(struct query), .prepare = query_prepare,  .read = query_audit,
 };

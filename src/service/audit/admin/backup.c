@@ -129,7 +129,7 @@ static int backup_watch_check(void *ctx)
 
 static Biomatch__V1__BackupResponse *backup_last_response(struct service_call *call)
 {
-	return (void *)call->outcome.response;
+	return WIRE_AS_MUTABLE(BackupResponse, call->outcome.response);
 }
 
 /* A fault that finds no room in the list is still counted. */
@@ -188,7 +188,7 @@ static int backup_check(struct backup *backup, struct db *snapshot, bool salvage
 /* The last message goes out only once the copy is known to be whole. */
 static int backup_make(struct backup *backup)
 {
-	const Biomatch__V1__BackupRequest *request = (const void *)backup->call->request.message;
+	const Biomatch__V1__BackupRequest *request = CALL_REQUEST(backup->call, Backup);
 	const struct bytes pem = {request->recipient_key.data, request->recipient_key.len};
 	struct db *live = backup->service->options.db, *snapshot = NULL;
 	struct backup_plan plan = {.put = backup_take, .ctx = backup, .salvages = request->salvage};
@@ -289,7 +289,7 @@ void backup_close(struct backup *backup)
 
 static int backup_prepare(struct service_call *call)
 {
-	const Biomatch__V1__BackupRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__BackupRequest *request = CALL_REQUEST(call, Backup);
 	const struct bytes key = {request->recipient_key.data, request->recipient_key.len};
 	int error = call_allow(call, request->purpose, NULL);
 	uint8_t *sealed;
@@ -367,9 +367,8 @@ static void backup_cancel(struct service_call *call)
 }
 
 const struct rpc backup_rpc = {
-	.path = "/biomatch.v1.AdminService/Backup",
+	RPC_OF(AdminService, Backup),
 	.operation = POLICY_BACKUP,
-	.request = &biomatch__v1__backup_request__descriptor,
 	.prepare = backup_prepare,
 	.decide = backup_decide,
 	.audit = true,

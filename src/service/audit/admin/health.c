@@ -26,18 +26,18 @@ static const struct {
 	bool faces, writes, reads, changes;
 } services[] = {
 	{"", true, true, true, false},
-	{"biomatch.v1.MatchingService", true, true, true, false},
-	{"biomatch.v1.LaneService", true, true, true, false},
-	{"biomatch.v1.AnalysisService", true, true, false, false},
-	{"biomatch.v1.EnrolmentService", true, true, true, true},
-	{"biomatch.v1.AdminService", false, true, false, false},
+	{WIRE_SERVICE(MatchingService), true, true, true, false},
+	{WIRE_SERVICE(LaneService), true, true, true, false},
+	{WIRE_SERVICE(AnalysisService), true, true, false, false},
+	{WIRE_SERVICE(EnrolmentService), true, true, true, true},
+	{WIRE_SERVICE(AdminService), false, true, false, false},
 	/* A standby answers AwaitCase, but only its leader has every case and can store a finding.
 	 */
-	{"biomatch.v1.CaseService", false, true, true, true},
-	{"biomatch.v1.OfficerService", false, true, false, false},
-	{"biomatch.v1.PolicyService", false, true, false, false},
-	{"biomatch.v1.LivenessService", false, true, false, false},
-	{"biomatch.v1.RecoveryService", false, true, false, false},
+	{WIRE_SERVICE(CaseService), false, true, true, true},
+	{WIRE_SERVICE(OfficerService), false, true, false, false},
+	{WIRE_SERVICE(PolicyService), false, true, false, false},
+	{WIRE_SERVICE(LivenessService), false, true, false, false},
+	{WIRE_SERVICE(RecoveryService), false, true, false, false},
 };
 
 bool health_faces_work(struct service *service)
@@ -128,8 +128,7 @@ static serving health_status(struct service *service, const char *name)
 
 static const char *health_asked(const struct service_call *call)
 {
-	return ((const Grpc__Health__V1__HealthCheckRequest *)(const void *)call->request.message)
-		->service;
+	return CALL_REQUEST(call, Check)->service;
 }
 
 static int health_check(struct service_call *call, struct outcome *outcome)
@@ -150,9 +149,8 @@ static int health_check(struct service_call *call, struct outcome *outcome)
 }
 
 const struct rpc health_check_rpc = {
-	.path = "/grpc.health.v1.Health/Check",
+	RPC_OF(Health, Check),
 	.access = ACCESS_ALL,
-	.request = &grpc__health__v1__health_check_request__descriptor,
 	.decide = health_check,
 };
 
@@ -250,9 +248,8 @@ void health_notify(struct service *service, bool end)
 }
 
 const struct rpc health_watch_rpc = {
-	.path = "/grpc.health.v1.Health/Watch",
+	RPC_OF(Health, Watch),
 	.access = ACCESS_ALL,
-	.request = &grpc__health__v1__health_check_request__descriptor,
 	.state_size = sizeof(struct watch),
 	.stream =
 		&(const struct rpc_stream){

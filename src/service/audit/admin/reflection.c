@@ -242,22 +242,20 @@ static int reflection_answer(struct service_call *call, struct outcome *outcome)
 	if (!out)
 		return BM_ENOMEM;
 	outcome->response = &out->base;
-	return reflection_fill_answer(call, (void *)call->request.message, out);
+	return reflection_fill_answer(call, CALL_REQUEST(call, ServerReflectionInfo), out);
 }
 
 static const struct rpc_stream reflection_stream = {.answer = reflection_answer};
 
 const struct rpc reflection_rpc = {
-	.path = "/grpc.reflection.v1.ServerReflection/ServerReflectionInfo",
+	RPC_OF(ServerReflection, ServerReflectionInfo),
 	.access = ACCESS_REFLECTION,
-	.request = &grpc__reflection__v1__server_reflection_request__descriptor,
 	.stream = &reflection_stream,
 };
 
 /* The two versions differ in nothing but the package's name. */
 const struct rpc reflection_alpha_rpc = {
-	.path = "/grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo",
+	RPC_OF(ServerReflectionAlpha, ServerReflectionInfo),
 	.access = ACCESS_REFLECTION,
-	.request = &grpc__reflection__v1__server_reflection_request__descriptor,
 	.stream = &reflection_stream,
 };

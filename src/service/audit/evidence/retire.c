@@ -106,11 +106,6 @@ static int retire_node(struct service_call *call, struct outcome *outcome)
 }
 
 const struct rpc retire_node_rpc = {
-	.path = "/biomatch.v1.AdminService/RetireNode",
-	.operation = POLICY_ADMIN,
-	.request = &biomatch__v1__retire_node_request__descriptor,
-	.audit = true,
-	.state_size = sizeof(struct retirement),
-	.prepare = retire_prepare,
-	.read = retire_node,
+	RPC_OF(AdminService, RetireNode),        .operation = POLICY_ADMIN, .audit = true,
+	.state_size = sizeof(struct retirement), .prepare = retire_prepare, .read = retire_node,
 };

@@ -36,9 +36,8 @@ static int suspension_end(struct service_call *call, struct db_txn *txn, struct 
 }
 
 const struct rpc suspend_pruning_rpc = {
-	.path = "/biomatch.v1.AdminService/SuspendPruning",
+	RPC_OF(AdminService, SuspendPruning),
 	.operation = POLICY_AUDIT,
-	.request = &biomatch__v1__suspend_pruning_request__descriptor,
 	.shared = true,
 	.audit = true,
 	.prepare = suspension_prepare,
@@ -46,9 +45,8 @@ const struct rpc suspend_pruning_rpc = {
 };
 
 const struct rpc resume_pruning_rpc = {
-	.path = "/biomatch.v1.AdminService/ResumePruning",
+	RPC_OF(AdminService, ResumePruning),
 	.operation = POLICY_AUDIT,
-	.request = &biomatch__v1__resume_pruning_request__descriptor,
 	.shared = true,
 	.audit = true,
 	.prepare = suspension_prepare,

@@ -85,11 +85,12 @@ static void feeds_note(struct feeds *feeds, const char *endpoint, const struct f
 /* An error that passes, such as overload, counts as no call. */
 static void feeds_note_call(struct service_call *call, int error)
 {
-	const Biomatch__V1__FollowAuditRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__FollowAuditRequest *request =
+		call->rpc->request == WIRE_REQUEST(FollowAudit) ? CALL_REQUEST(call, FollowAudit)
+								: NULL;
 	const bool is_refused = call->denied || error == BM_EAUDITPRUNED || error == BM_EAUDITOTHER;
 
-	if (call->rpc->request != &biomatch__v1__follow_audit_request__descriptor || !request ||
-	    request->occasional || (error && !is_refused))
+	if (!request || request->occasional || (error && !is_refused))
 		return;
 	feeds_note(call->service->feeds, call->client.uri,
 		   &(struct feed_call){.at_ms = feeds_now_ms(),

@@ -66,7 +66,7 @@ struct erasures {
 
 static int erasures_prepare(struct service_call *call)
 {
-	const Biomatch__V1__FindErasuresRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__FindErasuresRequest *request = CALL_REQUEST(call, FindErasures);
 	int error = call_check_text(call, "gallery", request->gallery, 1, GALLERY_NAME_MAX);
 
 	if (!error && request->n_rows > ERASURES_MAX_ROWS)
@@ -350,7 +350,7 @@ static int erasures_read(struct service_call *call, struct outcome *outcome)
 	int error;
 
 	*e = (struct erasures){.call = call,
-			       .request = (const void *)call->request.message,
+			       .request = CALL_REQUEST(call, FindErasures),
 			       .out = BIOMATCH__V1__FIND_ERASURES_RESPONSE__INIT};
 	e->may_read = policy_has_operation(call->purpose, POLICY_READ);
 	e->out.leave_out = true;
@@ -372,10 +372,9 @@ static int erasures_read(struct service_call *call, struct outcome *outcome)
 }
 
 const struct rpc find_erasures_rpc = {
-	.path = "/biomatch.v1.EnrolmentService/FindErasures",
+	RPC_OF(EnrolmentService, FindErasures),
 	.operation = POLICY_ENROL,
 	.officer = OFFICER_NOTED,
-	.request = &biomatch__v1__find_erasures_request__descriptor,
 	.audit = true,
 	.state_size = sizeof(struct erasures),
 	.prepare = erasures_prepare,

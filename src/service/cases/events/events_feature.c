@@ -29,7 +29,7 @@ struct events {
 
 static int events_prepare(struct service_call *call)
 {
-	const Biomatch__V1__ListHistoryRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__ListHistoryRequest *request = CALL_REQUEST(call, ListHistory);
 	struct events *events = call->state;
 	const int error =
 		subject_check(call, request->purpose, request->gallery, request->subject_id);
@@ -160,7 +160,7 @@ static int events_fill_page(struct service_call *call, struct events *events)
 
 static int events_read(struct service_call *call, struct outcome *outcome)
 {
-	const Biomatch__V1__ListHistoryRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__ListHistoryRequest *request = CALL_REQUEST(call, ListHistory);
 	struct events *events = call->state;
 	Biomatch__V1__ListHistoryResponse *out = &events->out;
 	int error;
@@ -181,10 +181,9 @@ static int events_read(struct service_call *call, struct outcome *outcome)
 }
 
 static const struct rpc list_history_rpc = {
-	.path = "/biomatch.v1.OfficerService/ListHistory",
+	RPC_OF(OfficerService, ListHistory),
 	.operation = POLICY_HISTORY,
 	.officer = OFFICER_NEEDED,
-	.request = &biomatch__v1__list_history_request__descriptor,
 	.audit = true,
 	.state_size = sizeof(struct events),
 	.prepare = events_prepare,

@@ -103,19 +103,19 @@ bool answer_read(const struct service_call *call, struct answer *out)
 	const ProtobufCMessageDescriptor *type = response->descriptor;
 
 	if (type == &biomatch__v1__verify_response__descriptor)
-		*out = answer_of_verify((void *)response);
+		*out = answer_of_verify(WIRE_AS_MUTABLE(VerifyResponse, response));
 	else if (type == &biomatch__v1__compare_response__descriptor)
-		*out = answer_of_compare((void *)response);
+		*out = answer_of_compare(WIRE_AS_MUTABLE(CompareResponse, response));
 	else if (type == &biomatch__v1__verify_document_response__descriptor)
-		*out = answer_of_document((void *)response);
+		*out = answer_of_document(WIRE_AS_MUTABLE(VerifyDocumentResponse, response));
 	else if (type == &biomatch__v1__identify_response__descriptor &&
-		 ((Biomatch__V1__IdentifyResponse *)response)->decision)
-		*out = answer_of_identify(call, (void *)response);
+		 WIRE_AS_MUTABLE(IdentifyResponse, response)->decision)
+		*out = answer_of_identify(call, WIRE_AS_MUTABLE(IdentifyResponse, response));
 	else if (type == &biomatch__v1__enrol_response__descriptor)
-		*out = answer_of_enrol((void *)response);
+		*out = answer_of_enrol(WIRE_AS_MUTABLE(EnrolResponse, response));
 	else if (type == &biomatch__v1__passage__descriptor &&
-		 ((Biomatch__V1__Passage *)response)->decision)
-		*out = answer_of_passage((void *)response);
+		 WIRE_AS_MUTABLE(Passage, response)->decision)
+		*out = answer_of_passage(WIRE_AS_MUTABLE(Passage, response));
 	else
 		return false;
 	out->facts.has_case = out->case_id && *out->case_id && !call->outcome.case_cannot_help;

@@ -122,7 +122,7 @@ static int next_respond(struct service_call *call)
 	int error;
 
 	if (response->descriptor == &biomatch__v1__await_case_response__descriptor)
-		return next_after_wait(call, (void *)response);
+		return next_after_wait(call, WIRE_AS_MUTABLE(AwaitCaseResponse, response));
 	if (!answer_read(call, &answer))
 		return 0;
 	error = answer.facts.has_passed ? 0 : next_add_counts(call, &answer.facts);

@@ -37,7 +37,8 @@ static void rehearsal_answer(struct timer *timer)
 	struct service_call *call = rehearsal->call;
 
 	if (rehearsal->awaited.end.state)
-		verdict_report(&rehearsal->awaited, (void *)call->outcome.response);
+		verdict_report(&rehearsal->awaited,
+			       WIRE_AS_MUTABLE(AwaitCaseResponse, call->outcome.response));
 	call_end(call, rehearsal->fault ? call_fail(call, rehearsal->fault, NULL, "rehearsed") : 0);
 }
 

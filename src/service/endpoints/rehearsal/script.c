@@ -214,7 +214,7 @@ static void *script_enrol(struct service_call *call, struct scene *scene)
 
 static void *script_analyse(struct service_call *call, struct scene *scene)
 {
-	const Biomatch__V1__AnalyseRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__AnalyseRequest *request = CALL_REQUEST(call, Analyse);
 	Biomatch__V1__AnalyseResponse *out =
 		script_respond(call, &biomatch__v1__analyse_response__descriptor, scene);
 
@@ -309,7 +309,7 @@ static int script_add_document(struct service_call *call, struct scene *scene,
 static void script_fit_enrolment(struct service_call *call, struct scene *scene,
 				 Biomatch__V1__Rehearsal *played)
 {
-	const Biomatch__V1__EnrolRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__EnrolRequest *request = CALL_REQUEST(call, Enrol);
 
 	scene->document = request->document;
 	if (scene->document && scene->document->sod.len && *played->document_finding) {
@@ -369,5 +369,7 @@ int script_play(struct service_call *call, const Biomatch__V1__Rehearsal *script
 	*response = script_answer(call, &scene);
 	if (!*response)
 		return BM_ENOMEM;
-	return scene.document ? script_add_document(call, &scene, (void *)*response) : 0;
+	return scene.document ? script_add_document(call, &scene,
+						    WIRE_AS_MUTABLE(EnrolResponse, *response))
+			      : 0;
 }

@@ -168,7 +168,7 @@ static int64_t verdict_news_in_ms(const struct staged_case *staged, Biomatch__V1
 
 int verdict_await(struct service_call *call, struct staged_case *out, int64_t *due_ns)
 {
-	const Biomatch__V1__AwaitCaseRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__AwaitCaseRequest *request = CALL_REQUEST(call, AwaitCase);
 	int64_t wait_ms = request->wait_ms ? MIN(request->wait_ms, VERDICT_LONGEST_WAIT_MS)
 					   : VERDICT_DEFAULT_WAIT_MS;
 	int64_t news_ms, now_ns;

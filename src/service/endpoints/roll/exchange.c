@@ -56,7 +56,7 @@ static int exchange_merge(struct service *service, const Biomatch__Node__V1__Sig
 
 static int exchange_answer(struct service_call *call, struct outcome *outcome)
 {
-	const Biomatch__Node__V1__Sightings *request = (const void *)call->request.message;
+	const Biomatch__Node__V1__Sightings *request = CALL_REQUEST(call, ExchangeAsNode);
 	Biomatch__Node__V1__Sightings *out = call_message(call, request->base.descriptor);
 	struct sightings *own = call->service->roll->sightings;
 	int error;
@@ -74,17 +74,15 @@ static int exchange_answer(struct service_call *call, struct outcome *outcome)
 }
 
 const struct rpc exchange_as_node_rpc = {
-	.path = "/biomatch.node.v1.NodeService/ExchangeAsNode",
+	RPC_OF(NodeService, ExchangeAsNode),
 	.operation = POLICY_SHARE,
-	.request = &biomatch__node__v1__sightings__descriptor,
 	.prepare = exchange_prepare,
 	.read = exchange_answer,
 };
 
 const struct rpc exchange_as_standby_rpc = {
-	.path = "/biomatch.node.v1.NodeService/ExchangeAsStandby",
+	RPC_OF(NodeService, ExchangeAsStandby),
 	.operation = POLICY_FOLLOW,
-	.request = &biomatch__node__v1__sightings__descriptor,
 	.prepare = exchange_prepare,
 	.read = exchange_answer,
 };
@@ -125,7 +123,7 @@ static int exchange_page(struct roll_peer *peer, uint32_t skip, bool *has_more)
 		error = exchange_call(peer, &request, &reply);
 	if (error)
 		return error;
-	theirs = (const void *)reply;
+	theirs = WIRE_AS(Biomatch__Node__V1__Sightings, reply);
 	*has_more = request.n_list == SIGHTINGS_PAGE || theirs->n_list == SIGHTINGS_PAGE;
 	return exchange_merge(peer->service, theirs);
 }

@@ -70,9 +70,12 @@ static bool tries_has_verdict(const struct service_call *call, const char *verdi
 /* A traveller whose enrolment a verdict has allowed was counted with the referral. */
 static bool tries_follows_verdict(const struct service_call *call)
 {
-	const Biomatch__V1__EnrolResponse *answer = (const void *)call->outcome.response;
+	const Biomatch__V1__EnrolResponse *answer =
+		call->rpc->request == TRIES_REQUEST(enrol)
+			? WIRE_AS(EnrolResponse, call->outcome.response)
+			: NULL;
 
-	return call->rpc->request == TRIES_REQUEST(enrol) && answer && *answer->case_id &&
+	return answer && *answer->case_id &&
 	       answer->outcome == BIOMATCH__V1__ENROL_OUTCOME__ENROL_OUTCOME_CREATED;
 }
 
@@ -270,14 +273,17 @@ static bool tries_is_poor(int finding)
 
 static int tries_read_answer(const struct service_call *call, struct traveller_try *out)
 {
-	const Biomatch__V1__IdentifyResponse *search = (const void *)call->outcome.response;
+	const Biomatch__V1__IdentifyResponse *search;
 	const Biomatch__V1__NextStep *next = tries_part(call, "next");
 
 	out->stop = tries_stop(call, out->step);
 	out->is_poor = tries_is_poor(call->outcome.reason);
 	out->wants_picture = next && next->step == NEXT_STEP(CAPTURE_AGAIN);
 	out->wants_photograph = out->wants_picture && next->hint->kind == HINT(OTHER_PHOTOGRAPH);
-	if (!tries_seeks_duplicates(call, out->step) || search->n_candidates != 1)
+	if (!tries_seeks_duplicates(call, out->step))
+		return 0;
+	search = WIRE_AS(IdentifyResponse, call->outcome.response);
+	if (search->n_candidates != 1)
 		return 0;
 	return tries_name_subject(call, search->candidates[0]->subject_id, &out->duplicate);
 }

@@ -36,7 +36,7 @@ struct frame {
 
 int walk_allow(struct service_call *call, struct search *search)
 {
-	Biomatch__V1__WalkRequest *request = (void *)call->request.message;
+	Biomatch__V1__WalkRequest *request = CALL_REQUEST(call, Walk);
 	int error = call_check_text(call, "gallery", request->gallery, 1, GALLERY_NAME_MAX);
 
 	if (!error)
@@ -107,7 +107,7 @@ static void frame_choose_work(const struct service_call *call, const Biomatch__V
 
 static int frame_prepare(struct service_call *call)
 {
-	const Biomatch__V1__WalkRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__WalkRequest *request = CALL_REQUEST(call, Walk);
 	struct frame *frame = call->state;
 	struct search unused;
 	int error = walk_allow(call, &unused);
@@ -131,7 +131,7 @@ static int frame_prepare(struct service_call *call)
 
 static int frame_find_terms(struct service_call *call, struct passage_terms *out)
 {
-	const Biomatch__V1__WalkRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__WalkRequest *request = CALL_REQUEST(call, Walk);
 	const struct policy_purpose *purpose = call->purpose;
 	const struct pack *pack = call->pack;
 	const bool needs_liveness =
@@ -454,10 +454,11 @@ static int frame_decide(struct service_call *call, struct outcome *outcome)
 	return error;
 }
 
+/* One message of Walk. No client can call it, so no proto has its path. */
 const struct rpc walk_frame_rpc = {
-	.path = "/biomatch.v1.LaneService/WalkFrame",
+	.path = WIRE_PATH(LaneService, Walk) "Frame",
 	.operation = POLICY_WALK,
-	.request = &biomatch__v1__walk_request__descriptor,
+	.request = WIRE_REQUEST(Walk),
 	.state_size = sizeof(struct frame),
 	.prepare = frame_prepare,
 	.face = frame_face,

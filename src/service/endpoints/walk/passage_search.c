@@ -295,9 +295,8 @@ static int passage_search_decide(struct service_call *call, struct outcome *outc
 }
 
 const struct rpc walk_search_rpc = {
-	.path = "/biomatch.v1.LaneService/Walk",
+	RPC_OF(LaneService, Walk),
 	.operation = POLICY_WALK,
-	.request = &biomatch__v1__walk_request__descriptor,
 	.audit = true,
 	.state_size = sizeof(struct passage_search),
 	.prepare = passage_search_prepare,

@@ -133,7 +133,7 @@ static void lane_on_searched(void *ctx, enum grpc_status status, const char *tex
 
 	(void)details;
 	if (status == GRPC_OK)
-		lane_end_search(errand, (void *)call->outcome.response, 0, NULL);
+		lane_end_search(errand, WIRE_AS_MUTABLE(Passage, call->outcome.response), 0, NULL);
 	else
 		lane_end_search(errand, NULL, call->error.code, text);
 	errand_end(errand, SEARCH_ERRAND_SIZE);
@@ -258,7 +258,8 @@ static void lane_send_rehearsal(struct errand *errand, int error, const char *te
 {
 	struct lane *lane = errand->lane;
 	Biomatch__V1__Passage fault = BIOMATCH__V1__PASSAGE__INIT;
-	Biomatch__V1__Passage *answer = error ? &fault : (void *)errand->call->outcome.response;
+	Biomatch__V1__Passage *answer =
+		error ? &fault : WIRE_AS_MUTABLE(Passage, errand->call->outcome.response);
 	uint64_t number;
 
 	pthread_mutex_lock(&lane->lock);
@@ -294,7 +295,8 @@ static void lane_on_frame(void *ctx, enum grpc_status status, const char *text,
 		lane_send_rehearsal(errand, error, text);
 	else
 		lane_send_frame(errand->lane, errand->number,
-				error ? NULL : (void *)call->outcome.response, error, text);
+				error ? NULL : WIRE_AS_MUTABLE(WalkFrame, call->outcome.response),
+				error, text);
 	if (!is_rehearsed && lane_is_hopeless(error))
 		subcalls_stop(errand->lane->stream, error);
 	errand_end(errand, sizeof(*errand));
@@ -392,9 +394,8 @@ static void lane_end(struct service_call *stream, int error)
 static const struct rpc_stream walk_stream = {.take = lane_take, .end = lane_end};
 
 static const struct rpc walk_rpc = {
-	.path = "/biomatch.v1.LaneService/Walk",
+	RPC_OF(LaneService, Walk),
 	.operation = POLICY_WALK,
-	.request = &biomatch__v1__walk_request__descriptor,
 	.state_size = sizeof(struct lane),
 	.stream = &walk_stream,
 };

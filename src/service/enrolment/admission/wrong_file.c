@@ -23,7 +23,7 @@ static int wrong_file_leave_entry(struct service_call *call, struct db_txn *txn,
 	error = audit_entry_make(call);
 	if (!error) {
 		call->entry->operation =
-			(char *)(uintptr_t) "biomatch.v1.EnrolmentService/UpdateEncounterStatus";
+			(char *)(uintptr_t)WIRE_METHOD(EnrolmentService, UpdateEncounterStatus);
 		error = audit_entry_append(call, txn);
 	}
 	call->request = request;

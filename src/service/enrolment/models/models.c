@@ -63,9 +63,8 @@ static int stage_model(struct service_call *call, struct db_txn *txn, struct out
 }
 
 const struct rpc stage_model_rpc = {
-	.path = "/biomatch.v1.AdminService/StageModel",
+	RPC_OF(AdminService, StageModel),
 	.operation = POLICY_ADMIN,
-	.request = &biomatch__v1__stage_model_request__descriptor,
 	.audit = true,
 	.prepare = models_prepare,
 	.apply = stage_model,
@@ -119,7 +118,7 @@ struct drop_model {
 
 static int drop_model_read(struct service_call *call, struct outcome *outcome)
 {
-	const Biomatch__V1__DropModelRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__DropModelRequest *request = CALL_REQUEST(call, DropModel);
 	struct gallery_models models;
 	struct drop_model *drop = call->state;
 	int error = models_read(call, &models);
@@ -160,9 +159,8 @@ static int drop_model(struct service_call *call, struct db_txn *txn, struct outc
 }
 
 const struct rpc drop_model_rpc = {
-	.path = "/biomatch.v1.AdminService/DropModel",
+	RPC_OF(AdminService, DropModel),
 	.operation = POLICY_ADMIN,
-	.request = &biomatch__v1__drop_model_request__descriptor,
 	.state_size = sizeof(struct drop_model),
 	.audit = true,
 	.prepare = models_prepare,
@@ -324,7 +322,7 @@ static int models_describe(struct service_call *call, struct gallery_snapshot *s
 
 static int get_models_prepare(struct service_call *call)
 {
-	const Biomatch__V1__GetModelsRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__GetModelsRequest *request = CALL_REQUEST(call, GetModels);
 	int error;
 
 	if (!*request->unconverted_in)
@@ -367,12 +365,8 @@ static int get_models(struct service_call *call, struct outcome *outcome)
 }
 
 const struct rpc get_models_rpc = {
-	.path = "/biomatch.v1.AdminService/GetModels",
-	.operation = POLICY_ADMIN,
-	.request = &biomatch__v1__get_models_request__descriptor,
-	.audit = true,
-	.prepare = get_models_prepare,
-	.read = get_models,
+	RPC_OF(AdminService, GetModels), .operation = POLICY_ADMIN, .audit = true,
+	.prepare = get_models_prepare,   .read = get_models,
 };
 
 /* What the read stage has found out. */
@@ -384,7 +378,7 @@ struct cut_over {
 
 static int cut_over_prepare(struct service_call *call)
 {
-	const Biomatch__V1__CutOverModelRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__CutOverModelRequest *request = CALL_REQUEST(call, CutOverModel);
 	int error = officer_check_named(call);
 
 	if (!error && (!request->coverage || request->coverage > 100))
@@ -395,7 +389,7 @@ static int cut_over_prepare(struct service_call *call)
 /* Whether the model could decide: its pack is here, and the policy can be used with it. */
 static int cut_over_read(struct service_call *call, struct outcome *outcome)
 {
-	const Biomatch__V1__CutOverModelRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__CutOverModelRequest *request = CALL_REQUEST(call, CutOverModel);
 	Biomatch__V1__StagedModel staged = BIOMATCH__V1__STAGED_MODEL__INIT;
 	struct cut_over *cut_over = call->state;
 	struct gallery_snapshot *snapshot;
@@ -452,7 +446,7 @@ static int cut_over_write(struct service_call *call, struct db_txn *txn,
 
 static int cut_over_propose(struct service_call *call, struct db_txn *txn)
 {
-	const Biomatch__V1__CutOverModelRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__CutOverModelRequest *request = CALL_REQUEST(call, CutOverModel);
 	Biomatch__V1__ModelProposal proposal = BIOMATCH__V1__MODEL_PROPOSAL__INIT;
 
 	proposal.endpoint = call->client.uri;
@@ -509,10 +503,9 @@ static int cut_over_apply(struct service_call *call, struct db_txn *txn, struct 
 }
 
 const struct rpc cut_over_model_rpc = {
-	.path = "/biomatch.v1.AdminService/CutOverModel",
+	RPC_OF(AdminService, CutOverModel),
 	.operation = POLICY_ADMIN,
 	.officer = OFFICER_NEEDED,
-	.request = &biomatch__v1__cut_over_model_request__descriptor,
 	.state_size = sizeof(struct cut_over),
 	.audit = true,
 	.prepare = cut_over_prepare,
@@ -528,11 +521,6 @@ static int roll_back(struct service_call *call, struct db_txn *txn, struct outco
 }
 
 const struct rpc roll_back_model_rpc = {
-	.path = "/biomatch.v1.AdminService/RollBackModel",
-	.operation = POLICY_ADMIN,
-	.request = &biomatch__v1__roll_back_model_request__descriptor,
-	.audit = true,
-	.prepare = models_prepare,
-	.apply = roll_back,
-	.shared = true,
+	RPC_OF(AdminService, RollBackModel), .operation = POLICY_ADMIN, .audit = true,
+	.prepare = models_prepare,           .apply = roll_back,        .shared = true,
 };

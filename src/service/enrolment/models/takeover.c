@@ -126,7 +126,7 @@ static int takeover_put_page(struct service_call *call, struct gallery_leftovers
 int takeover_list(struct service_call *call, struct gallery_snapshot *snapshot,
 		  Biomatch__V1__GetModelsResponse *out)
 {
-	const Biomatch__V1__GetModelsRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__GetModelsRequest *request = CALL_REQUEST(call, GetModels);
 	struct gallery_leftovers *page = call_alloc(call, sizeof(*page));
 	struct gallery_info own, staged;
 	const int error = page ? gallery_find(snapshot, request->unconverted_in, &own) : BM_ENOMEM;

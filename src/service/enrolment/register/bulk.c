@@ -72,7 +72,7 @@ static int bulk_fill(const struct bulk_item *item, enum grpc_status status, cons
 		out->result_case = BIOMATCH__V1__BULK_ENROL_RESPONSE__RESULT_RESPONSE;
 		failed = wire_unpack(&biomatch__v1__enrol_response__descriptor, arena,
 				     (struct bytes){item->reply, item->len}, &response);
-		out->response = (void *)response;
+		out->response = WIRE_AS_MUTABLE(EnrolResponse, response);
 		return failed;
 	}
 	failed = details.len ? wire_unpack_error(details, arena, &told) : 0;
@@ -163,9 +163,8 @@ static void bulk_take(struct service_call *stream, uint8_t *data, size_t len)
 static const struct rpc_stream bulk_stream = {.take = bulk_take, .end = bulk_end};
 
 const struct rpc bulk_enrol_rpc = {
-	.path = "/biomatch.v1.EnrolmentService/BulkEnrol",
+	RPC_OF(EnrolmentService, BulkEnrol),
 	.operation = POLICY_ENROL,
-	.request = &biomatch__v1__bulk_enrol_request__descriptor,
 	.state_size = sizeof(struct bulk),
 	.stream = &bulk_stream,
 };

@@ -16,7 +16,7 @@ _Static_assert((int)COPIES_SAME_FACE == (int)BIOMATCH__V1__LIKENESS__LIKENESS_SA
 
 static int compare_files_prepare(struct service_call *call)
 {
-	const Biomatch__V1__CompareFilesRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__CompareFilesRequest *request = CALL_REQUEST(call, CompareFiles);
 	int error = call_check_text(call, "gallery", request->gallery, 1, GALLERY_NAME_MAX);
 
 	if (!error &&
@@ -50,7 +50,7 @@ static int compare_files_open(struct service_call *call, const char *field,
 
 static int compare_files_read(struct service_call *call, struct outcome *outcome)
 {
-	const Biomatch__V1__CompareFilesRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__CompareFilesRequest *request = CALL_REQUEST(call, CompareFiles);
 	const size_t n = request->n_files, n_others = request->n_other_files ?: n;
 	Biomatch__V1__CompareFilesResponse *out =
 		call_message(call, &biomatch__v1__compare_files_response__descriptor);
@@ -87,10 +87,6 @@ static int compare_files_read(struct service_call *call, struct outcome *outcome
 }
 
 const struct rpc compare_files_rpc = {
-	.path = "/biomatch.v1.EnrolmentService/CompareFiles",
-	.operation = POLICY_ENROL,
-	.request = &biomatch__v1__compare_files_request__descriptor,
-	.audit = true,
-	.prepare = compare_files_prepare,
-	.read = compare_files_read,
+	RPC_OF(EnrolmentService, CompareFiles), .operation = POLICY_ENROL,  .audit = true,
+	.prepare = compare_files_prepare,       .read = compare_files_read,
 };

@@ -80,7 +80,7 @@ static int enrol_prepare_capture(struct service_call *call, const Biomatch__V1__
 
 static int enrol_prepare_pictures(struct service_call *call, struct enrol *enrol)
 {
-	const Biomatch__V1__EnrolRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__EnrolRequest *request = CALL_REQUEST(call, Enrol);
 	struct document *document = &enrol->document;
 	int error =
 		probe_prepare(call, request->reference, "reference",
@@ -123,7 +123,7 @@ static int enrol_allow(struct service_call *call, const Biomatch__V1__EnrolReque
 
 static int enrol_prepare(struct service_call *call)
 {
-	const Biomatch__V1__EnrolRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__EnrolRequest *request = CALL_REQUEST(call, Enrol);
 	struct enrol *enrol = call->state;
 	struct compare *compare = &enrol->document.compare;
 	int error;
@@ -155,7 +155,7 @@ static bool enrol_compares(const struct service_call *call)
 
 static int enrol_face(struct service_call *call, struct faceworker *worker)
 {
-	const Biomatch__V1__EnrolRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__EnrolRequest *request = CALL_REQUEST(call, Enrol);
 	struct enrol *enrol = call->state;
 	const struct compare *compare = &enrol->document.compare;
 	int error = request->skip_known
@@ -343,10 +343,9 @@ static int enrol_apply(struct service_call *call, struct db_txn *txn, struct out
 }
 
 const struct rpc enrol_rpc = {
-	.path = "/biomatch.v1.EnrolmentService/Enrol",
+	RPC_OF(EnrolmentService, Enrol),
 	.operation = POLICY_ENROL,
 	.officer = OFFICER_NOTED,
-	.request = &biomatch__v1__enrol_request__descriptor,
 	.audit = true,
 	.state_size = sizeof(struct enrol),
 	.prepare = enrol_prepare,

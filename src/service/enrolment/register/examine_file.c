@@ -31,7 +31,7 @@ struct examine {
 
 static int examine_prepare(struct service_call *call)
 {
-	const Biomatch__V1__ExamineFileRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__ExamineFileRequest *request = CALL_REQUEST(call, ExamineFile);
 	struct probe *probe = &((struct examine *)call->state)->probe;
 	int error = call_check_text(call, "gallery", request->gallery, 1, GALLERY_NAME_MAX);
 
@@ -195,7 +195,7 @@ static int examine_other_faces(struct examine *e, const char *subject)
 
 static int examine_face(struct service_call *call, struct faceworker *worker)
 {
-	const Biomatch__V1__ExamineFileRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__ExamineFileRequest *request = CALL_REQUEST(call, ExamineFile);
 	struct examine *e = call->state;
 	int error = probe_hash(call, &e->probe) ?: probe_read(call, &e->probe, 1);
 
@@ -222,11 +222,6 @@ static int examine_face(struct service_call *call, struct faceworker *worker)
 }
 
 const struct rpc examine_file_rpc = {
-	.path = "/biomatch.v1.EnrolmentService/ExamineFile",
-	.operation = POLICY_ENROL,
-	.request = &biomatch__v1__examine_file_request__descriptor,
-	.audit = true,
-	.state_size = sizeof(struct examine),
-	.prepare = examine_prepare,
-	.face = examine_face,
+	RPC_OF(EnrolmentService, ExamineFile), .operation = POLICY_ENROL,  .audit = true,
+	.state_size = sizeof(struct examine),  .prepare = examine_prepare, .face = examine_face,
 };

@@ -159,9 +159,8 @@ static int set_id_rule(struct service_call *call, struct db_txn *txn, struct out
 }
 
 const struct rpc set_id_rule_rpc = {
-	.path = "/biomatch.v1.AdminService/SetIdRule",
+	RPC_OF(AdminService, SetIdRule),
 	.operation = POLICY_ADMIN,
-	.request = &biomatch__v1__set_id_rule_request__descriptor,
 	.audit = true,
 	.state_size = sizeof(struct id_rule),
 	.prepare = gallery_prepare_rule,
@@ -186,9 +185,8 @@ static int create_gallery(struct service_call *call, struct db_txn *txn, struct 
 }
 
 const struct rpc create_gallery_rpc = {
-	.path = "/biomatch.v1.AdminService/CreateGallery",
+	RPC_OF(AdminService, CreateGallery),
 	.operation = POLICY_ADMIN,
-	.request = &biomatch__v1__create_gallery_request__descriptor,
 	.audit = true,
 	.state_size = sizeof(struct id_rule),
 	.prepare = gallery_prepare_rule,
@@ -199,7 +197,7 @@ const struct rpc create_gallery_rpc = {
 /* Deleting subjects with the gallery needs the operation for deleting subjects, too. */
 static int delete_gallery_prepare(struct service_call *call)
 {
-	const Biomatch__V1__DeleteGalleryRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__DeleteGalleryRequest *request = CALL_REQUEST(call, DeleteGallery);
 	int error = gallery_prepare(call);
 
 	if (error || !request->subjects)
@@ -227,7 +225,7 @@ static int delete_gallery_with_subjects(struct service_call *call, struct db_txn
 
 static int delete_gallery(struct service_call *call, struct db_txn *txn, struct outcome *outcome)
 {
-	const Biomatch__V1__DeleteGalleryRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__DeleteGalleryRequest *request = CALL_REQUEST(call, DeleteGallery);
 	Biomatch__V1__DeleteGalleryResponse *out =
 		call_message(call, &biomatch__v1__delete_gallery_response__descriptor);
 	struct gallery_info gallery;
@@ -252,10 +250,9 @@ static int delete_gallery(struct service_call *call, struct db_txn *txn, struct 
 }
 
 const struct rpc delete_gallery_rpc = {
-	.path = "/biomatch.v1.AdminService/DeleteGallery",
+	RPC_OF(AdminService, DeleteGallery),
 	.operation = POLICY_ADMIN,
 	.officer = OFFICER_NEEDED,
-	.request = &biomatch__v1__delete_gallery_request__descriptor,
 	.audit = true,
 	.prepare = delete_gallery_prepare,
 	.apply = delete_gallery,
@@ -289,9 +286,8 @@ static int rotate_gallery(struct service_call *call, struct db_txn *txn, struct 
 }
 
 const struct rpc rotate_gallery_rpc = {
-	.path = "/biomatch.v1.AdminService/RotateGallery",
+	RPC_OF(AdminService, RotateGallery),
 	.operation = POLICY_ADMIN,
-	.request = &biomatch__v1__rotate_gallery_request__descriptor,
 	.state_size = sizeof(struct prepared),
 	.audit = true,
 	.prepare = gallery_prepare,
@@ -328,7 +324,7 @@ static int galleries_report_images(struct gallery_snapshot *snapshot,
 
 static int get_gallery(struct service_call *call, struct outcome *outcome)
 {
-	const Biomatch__V1__GetGalleryRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__GetGalleryRequest *request = CALL_REQUEST(call, GetGallery);
 	Biomatch__V1__GetGalleryResponse *out =
 		call_message(call, &biomatch__v1__get_gallery_response__descriptor);
 	struct gallery_snapshot *snapshot;
@@ -356,17 +352,13 @@ static int get_gallery(struct service_call *call, struct outcome *outcome)
 }
 
 const struct rpc get_gallery_rpc = {
-	.path = "/biomatch.v1.AdminService/GetGallery",
-	.operation = POLICY_ADMIN,
-	.request = &biomatch__v1__get_gallery_request__descriptor,
-	.audit = true,
-	.prepare = gallery_prepare,
-	.read = get_gallery,
+	RPC_OF(AdminService, GetGallery), .operation = POLICY_ADMIN, .audit = true,
+	.prepare = gallery_prepare,       .read = get_gallery,
 };
 
 static int list_galleries_prepare(struct service_call *call)
 {
-	const Biomatch__V1__ListGalleriesRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__ListGalleriesRequest *request = CALL_REQUEST(call, ListGalleries);
 	int error = call_check_text(call, "page_token", request->page_token, 0, GALLERY_NAME_MAX);
 
 	if (!error && request->page_size > PAGE_MAX)
@@ -410,7 +402,7 @@ static int list_galleries_page(struct service_call *call, struct gallery_snapsho
 /* The page token is the last name of the page before. */
 static int list_galleries(struct service_call *call, struct outcome *outcome)
 {
-	const Biomatch__V1__ListGalleriesRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__ListGalleriesRequest *request = CALL_REQUEST(call, ListGalleries);
 	Biomatch__V1__ListGalleriesResponse *out =
 		call_message(call, &biomatch__v1__list_galleries_response__descriptor);
 	size_t max = request->page_size ? request->page_size : PAGE_DEFAULT;
@@ -434,10 +426,6 @@ static int list_galleries(struct service_call *call, struct outcome *outcome)
 }
 
 const struct rpc list_galleries_rpc = {
-	.path = "/biomatch.v1.AdminService/ListGalleries",
-	.operation = POLICY_ADMIN,
-	.request = &biomatch__v1__list_galleries_request__descriptor,
-	.audit = true,
-	.prepare = list_galleries_prepare,
-	.read = list_galleries,
+	RPC_OF(AdminService, ListGalleries), .operation = POLICY_ADMIN, .audit = true,
+	.prepare = list_galleries_prepare,   .read = list_galleries,
 };

@@ -35,10 +35,9 @@ static int place_hold(struct service_call *call, struct db_txn *txn, struct outc
 }
 
 const struct rpc place_legal_hold_rpc = {
-	.path = "/biomatch.v1.AdminService/PlaceLegalHold",
+	RPC_OF(AdminService, PlaceLegalHold),
 	.operation = POLICY_HOLD,
 	.officer = OFFICER_NOTED,
-	.request = &biomatch__v1__place_legal_hold_request__descriptor,
 	.audit = true,
 	.prepare = subject_prepare,
 	.apply = place_hold,
@@ -57,10 +56,9 @@ static int release_hold(struct service_call *call, struct db_txn *txn, struct ou
 }
 
 const struct rpc release_legal_hold_rpc = {
-	.path = "/biomatch.v1.AdminService/ReleaseLegalHold",
+	RPC_OF(AdminService, ReleaseLegalHold),
 	.operation = POLICY_HOLD,
 	.officer = OFFICER_NEEDED,
-	.request = &biomatch__v1__release_legal_hold_request__descriptor,
 	.audit = true,
 	.prepare = subject_prepare,
 	.apply = release_hold,
@@ -69,7 +67,7 @@ const struct rpc release_legal_hold_rpc = {
 
 static int list_holds_read(struct service_call *call, struct gallery_hold *holds, size_t *n)
 {
-	const Biomatch__V1__ListLegalHoldsRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__ListLegalHoldsRequest *request = CALL_REQUEST(call, ListLegalHolds);
 	struct gallery_snapshot *snapshot;
 	struct gallery_info gallery;
 	int error = gallery_snapshot_open(call->service->options.store, &snapshot);
@@ -115,10 +113,9 @@ static int list_holds(struct service_call *call, struct outcome *outcome)
 }
 
 const struct rpc list_legal_holds_rpc = {
-	.path = "/biomatch.v1.AdminService/ListLegalHolds",
+	RPC_OF(AdminService, ListLegalHolds),
 	.operation = POLICY_HOLD,
 	.officer = OFFICER_NOTED,
-	.request = &biomatch__v1__list_legal_holds_request__descriptor,
 	.audit = true,
 	.prepare = subject_prepare,
 	.read = list_holds,

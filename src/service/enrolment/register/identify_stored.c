@@ -167,7 +167,7 @@ static int identify_stored_decide(struct service_call *call, struct outcome *out
 
 static int identify_subject_prepare(struct service_call *call)
 {
-	const Biomatch__V1__IdentifySubjectRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__IdentifySubjectRequest *request = CALL_REQUEST(call, IdentifySubject);
 	struct identify_stored *r = call->state;
 
 	r->purpose = request->purpose;
@@ -195,9 +195,8 @@ static int identify_subject_decide(struct service_call *call, struct outcome *ou
 }
 
 const struct rpc identify_subject_rpc = {
-	.path = "/biomatch.v1.MatchingService/IdentifySubject",
+	RPC_OF(MatchingService, IdentifySubject),
 	.operation = POLICY_IDENTIFY_STORED,
-	.request = &biomatch__v1__identify_subject_request__descriptor,
 	.audit = true,
 	.state_size = sizeof(struct identify_stored),
 	.prepare = identify_subject_prepare,
@@ -209,7 +208,8 @@ const struct rpc identify_subject_rpc = {
 
 static int identify_encounter_prepare(struct service_call *call)
 {
-	const Biomatch__V1__IdentifyEncounterRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__IdentifyEncounterRequest *request =
+		CALL_REQUEST(call, IdentifyEncounter);
 	struct identify_stored *r = call->state;
 
 	r->purpose = request->purpose;
@@ -238,9 +238,8 @@ static int identify_encounter_decide(struct service_call *call, struct outcome *
 }
 
 const struct rpc identify_encounter_rpc = {
-	.path = "/biomatch.v1.MatchingService/IdentifyEncounter",
+	RPC_OF(MatchingService, IdentifyEncounter),
 	.operation = POLICY_IDENTIFY_STORED,
-	.request = &biomatch__v1__identify_encounter_request__descriptor,
 	.audit = true,
 	.state_size = sizeof(struct identify_stored),
 	.prepare = identify_encounter_prepare,

@@ -7,7 +7,7 @@
 /* Without an encounter, the latest one is meant that has a picture. */
 static int image_prepare(struct service_call *call)
 {
-	const Biomatch__V1__GetImageRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__GetImageRequest *request = CALL_REQUEST(call, GetImage);
 
 	return *request->encounter_id ? subject_prepare(call)
 				      : subject_check(call, request->purpose, request->gallery,
@@ -66,7 +66,7 @@ int image_of_subject(struct service_call *call, const char *name, const char *ex
 
 static int get_image(struct service_call *call, struct outcome *outcome)
 {
-	const Biomatch__V1__GetImageRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__GetImageRequest *request = CALL_REQUEST(call, GetImage);
 	Biomatch__V1__GetImageResponse *out =
 		call_message(call, &biomatch__v1__get_image_response__descriptor);
 	struct bytes picture = {0};
@@ -84,16 +84,16 @@ static int get_image(struct service_call *call, struct outcome *outcome)
 
 static int image_display(struct service_call *call, struct faceworker *worker)
 {
-	Biomatch__V1__GetImageResponse *out = (void *)call->outcome.response;
+	Biomatch__V1__GetImageResponse *out =
+		WIRE_AS_MUTABLE(GetImageResponse, call->outcome.response);
 
 	return call->needs_worker ? kept_display(call, worker, &out->data) : 0;
 }
 
 const struct rpc get_image_rpc = {
-	.path = "/biomatch.v1.EnrolmentService/GetImage",
+	RPC_OF(EnrolmentService, GetImage),
 	.operation = POLICY_IMAGE,
 	.officer = OFFICER_NEEDED,
-	.request = &biomatch__v1__get_image_request__descriptor,
 	.audit = true,
 	.prepare = image_prepare,
 	.read = get_image,

@@ -11,7 +11,7 @@ struct import_plan {
 
 static int import_plan_prepare(struct service_call *call)
 {
-	const Biomatch__V1__PlanImportRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__PlanImportRequest *request = CALL_REQUEST(call, PlanImport);
 	const int error = call_check_text(call, "gallery", request->gallery, 1, GALLERY_NAME_MAX)
 				  ?: call_allow(call, request->purpose, request->gallery);
 
@@ -65,9 +65,8 @@ static int import_plan_read(struct service_call *call, struct outcome *outcome)
 }
 
 const struct rpc plan_import_rpc = {
-	.path = "/biomatch.v1.EnrolmentService/PlanImport",
+	RPC_OF(EnrolmentService, PlanImport),
 	.operation = POLICY_ENROL,
-	.request = &biomatch__v1__plan_import_request__descriptor,
 	.audit = true,
 	.state_size = sizeof(struct import_plan),
 	.prepare = import_plan_prepare,

@@ -49,10 +49,9 @@ void late_close(struct service *service)
 /* Returns whether a prepared call is an Enrol that its counter can send again. */
 static bool late_applies(const struct service_call *call)
 {
-	const Biomatch__V1__EnrolRequest *request = (const void *)call->request.message;
-
 	return call->rpc->request == &biomatch__v1__enrol_request__descriptor && !call->stream &&
-	       call->admission && request->can_resend && !call->purpose->rehearsal;
+	       call->admission && CALL_REQUEST(call, Enrol)->can_resend &&
+	       !call->purpose->rehearsal;
 }
 
 /* One digest covers the request id, and the other all other fields. Both cover the endpoint. */
@@ -184,7 +183,7 @@ void late_note_answer(struct service_call *call, int error)
 		unstored_forget(answers, late_make_key(call), clock_monotonic_ns());
 		return;
 	}
-	answer = late_shorten_answer((const void *)call->outcome.response);
+	answer = late_shorten_answer(WIRE_AS(EnrolResponse, call->outcome.response));
 	/* Two tries of one request may have been under way together. */
 	if (!unstored_add(answers, late_make_key(call), &answer, clock_monotonic_ns()))
 		call->is_late = true;

@@ -8,7 +8,7 @@
 
 bool resend_applies(const struct service_call *call)
 {
-	const Biomatch__V1__EnrolRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__EnrolRequest *request = CALL_REQUEST(call, Enrol);
 
 	return request->can_resend && call->contact.is_cut_off && !call->stream;
 }
@@ -40,7 +40,7 @@ static bool resend_has_no_choice(const struct service_call *call)
 
 int resend_prepare(struct service_call *call)
 {
-	const Biomatch__V1__EnrolRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__EnrolRequest *request = CALL_REQUEST(call, Enrol);
 
 	/* Without its time, a late capture would count as stale, or replace a newer one. */
 	if (request->can_resend && (!request->document || !*request->request_id ||

@@ -174,7 +174,7 @@ const struct job retention_marks_job = {
 
 static int run_retention_prepare(struct service_call *call)
 {
-	const Biomatch__V1__RunRetentionRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__RunRetentionRequest *request = CALL_REQUEST(call, RunRetention);
 	int error = call_allow(call, request->purpose, NULL);
 
 	return error ? error : call_check_request_id(call, request->request_id);
@@ -214,9 +214,8 @@ static int run_retention(struct service_call *call, struct db_txn *txn, struct o
 }
 
 const struct rpc run_retention_rpc = {
-	.path = "/biomatch.v1.AdminService/RunRetention",
+	RPC_OF(AdminService, RunRetention),
 	.operation = POLICY_ADMIN,
-	.request = &biomatch__v1__run_retention_request__descriptor,
 	.audit = true,
 	.shared = true,
 	.prepare = run_retention_prepare,

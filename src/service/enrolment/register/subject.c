@@ -136,7 +136,7 @@ static int subject_list_links(struct service_call *call, Biomatch__V1__GetSubjec
 
 static int get_subject(struct service_call *call, struct outcome *outcome)
 {
-	const Biomatch__V1__GetSubjectRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__GetSubjectRequest *request = CALL_REQUEST(call, GetSubject);
 	Biomatch__V1__GetSubjectResponse *out =
 		call_message(call, &biomatch__v1__get_subject_response__descriptor);
 	struct gallery_subject subject = {0};
@@ -159,10 +159,9 @@ static int get_subject(struct service_call *call, struct outcome *outcome)
 }
 
 const struct rpc get_subject_rpc = {
-	.path = "/biomatch.v1.EnrolmentService/GetSubject",
+	RPC_OF(EnrolmentService, GetSubject),
 	.operation = POLICY_READ,
 	.officer = OFFICER_NOTED,
-	.request = &biomatch__v1__get_subject_request__descriptor,
 	.audit = true,
 	.prepare = subject_prepare,
 	.read = get_subject,
@@ -207,10 +206,9 @@ static int delete_encounter(struct service_call *call, struct db_txn *txn, struc
 }
 
 const struct rpc delete_encounter_rpc = {
-	.path = "/biomatch.v1.EnrolmentService/DeleteEncounter",
+	RPC_OF(EnrolmentService, DeleteEncounter),
 	.operation = POLICY_DELETE,
 	.officer = OFFICER_NEEDED,
-	.request = &biomatch__v1__delete_encounter_request__descriptor,
 	.audit = true,
 	.prepare = subject_prepare,
 	.apply = delete_encounter,
@@ -233,10 +231,9 @@ static int delete_subject(struct service_call *call, struct db_txn *txn, struct 
 }
 
 const struct rpc delete_subject_rpc = {
-	.path = "/biomatch.v1.EnrolmentService/DeleteSubject",
+	RPC_OF(EnrolmentService, DeleteSubject),
 	.operation = POLICY_DELETE,
 	.officer = OFFICER_NEEDED,
-	.request = &biomatch__v1__delete_subject_request__descriptor,
 	.audit = true,
 	.prepare = subject_prepare,
 	.apply = delete_subject,

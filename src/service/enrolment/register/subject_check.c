@@ -24,7 +24,7 @@ struct check {
 
 static int check_subjects_prepare(struct service_call *call)
 {
-	const Biomatch__V1__CheckSubjectsRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__CheckSubjectsRequest *request = CALL_REQUEST(call, CheckSubjects);
 	int error = call_check_text(call, "gallery", request->gallery, 1, GALLERY_NAME_MAX);
 
 	if (!error)
@@ -132,7 +132,7 @@ static int check_page(struct service_call *call, uint32_t max)
 /* The page token is the last subject that was checked. */
 static int check_subjects_read(struct service_call *call, struct outcome *outcome)
 {
-	const Biomatch__V1__CheckSubjectsRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__CheckSubjectsRequest *request = CALL_REQUEST(call, CheckSubjects);
 	Biomatch__V1__CheckSubjectsResponse *out =
 		call_message(call, &biomatch__v1__check_subjects_response__descriptor);
 	struct check *check = call->state;
@@ -162,9 +162,8 @@ static int check_subjects_read(struct service_call *call, struct outcome *outcom
 }
 
 const struct rpc check_subjects_rpc = {
-	.path = "/biomatch.v1.EnrolmentService/CheckSubjects",
+	RPC_OF(EnrolmentService, CheckSubjects),
 	.operation = POLICY_LIST,
-	.request = &biomatch__v1__check_subjects_request__descriptor,
 	.audit = true,
 	.state_size = sizeof(struct check),
 	.prepare = check_subjects_prepare,

@@ -82,7 +82,8 @@ static int access_check_recipient(struct service_call *call, struct bytes recipi
 
 static struct wanted approve_wanted(const struct service_call *call)
 {
-	const Biomatch__V1__ApproveSubjectExportRequest *r = (const void *)call->request.message;
+	const Biomatch__V1__ApproveSubjectExportRequest *r =
+		CALL_REQUEST(call, ApproveSubjectExport);
 
 	return (struct wanted){
 		r->gallery, r->subject_id, {r->recipient_key.data, r->recipient_key.len}};
@@ -91,7 +92,7 @@ static struct wanted approve_wanted(const struct service_call *call)
 static int approve_prepare(struct service_call *call)
 {
 	const Biomatch__V1__ApproveSubjectExportRequest *request =
-		(const void *)call->request.message;
+		CALL_REQUEST(call, ApproveSubjectExport);
 	const struct wanted wanted = approve_wanted(call);
 	int error = access_check(call, request->purpose, &wanted);
 
@@ -154,10 +155,9 @@ static int approve_apply(struct service_call *call, struct db_txn *txn, struct o
 }
 
 const struct rpc approve_subject_export_rpc = {
-	.path = "/biomatch.v1.AdminService/ApproveSubjectExport",
+	RPC_OF(AdminService, ApproveSubjectExport),
 	.operation = POLICY_EXPORT,
 	.officer = OFFICER_NEEDED,
-	.request = &biomatch__v1__approve_subject_export_request__descriptor,
 	.audit = true,
 	.prepare = approve_prepare,
 	.read = approve_read,
@@ -167,7 +167,7 @@ const struct rpc approve_subject_export_rpc = {
 
 static struct wanted export_wanted(const struct service_call *call)
 {
-	const Biomatch__V1__ExportSubjectRequest *r = (const void *)call->request.message;
+	const Biomatch__V1__ExportSubjectRequest *r = CALL_REQUEST(call, ExportSubject);
 
 	return (struct wanted){
 		r->gallery, r->subject_id, {r->recipient_key.data, r->recipient_key.len}};
@@ -175,7 +175,7 @@ static struct wanted export_wanted(const struct service_call *call)
 
 static int export_subject_prepare(struct service_call *call)
 {
-	const Biomatch__V1__ExportSubjectRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__ExportSubjectRequest *request = CALL_REQUEST(call, ExportSubject);
 	const struct wanted wanted = export_wanted(call);
 	const int error = access_check(call, request->purpose, &wanted);
 
@@ -234,7 +234,7 @@ static int export_add_entry(void *ctx, struct bytes entry)
 static int export_add_entries(struct service_call *call, struct evidence *evidence,
 			      Biomatch__V1__SubjectExport *out, uint64_t *next)
 {
-	const Biomatch__V1__ExportSubjectRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__ExportSubjectRequest *request = CALL_REQUEST(call, ExportSubject);
 	const bool pages = request->paged || request->first_entry || *request->first_image;
 	const int64_t factor = pages ? 1 : ONLY_PART;
 	struct export_entries part = {evidence, out,
@@ -291,7 +291,7 @@ static int export_add_image(struct service_call *call, struct gallery_snapshot *
 			    const struct gallery_encounter *encounter,
 			    Biomatch__V1__SubjectExport *out, size_t *bytes)
 {
-	const Biomatch__V1__ExportSubjectRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__ExportSubjectRequest *request = CALL_REQUEST(call, ExportSubject);
 	Biomatch__V1__KeptImage *image = call_message(call, &biomatch__v1__kept_image__descriptor);
 	struct bytes picture;
 	int error;
@@ -357,7 +357,7 @@ struct cursor {
 static int export_fill(struct service_call *call, struct evidence *evidence,
 		       Biomatch__V1__SubjectExport *out, struct cursor *next)
 {
-	const Biomatch__V1__ExportSubjectRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__ExportSubjectRequest *request = CALL_REQUEST(call, ExportSubject);
 	struct gallery_subject subject;
 	struct gallery_info info;
 	const char *model;
@@ -411,7 +411,7 @@ static int export_seal(struct service_call *call, const Biomatch__V1__SubjectExp
 
 static int export_subject(struct service_call *call, struct outcome *outcome)
 {
-	const Biomatch__V1__ExportSubjectRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__ExportSubjectRequest *request = CALL_REQUEST(call, ExportSubject);
 	Biomatch__V1__ExportSubjectResponse *out =
 		call_message(call, &biomatch__v1__export_subject_response__descriptor);
 	Biomatch__V1__SubjectExport *held =
@@ -442,10 +442,9 @@ static int export_subject(struct service_call *call, struct outcome *outcome)
 }
 
 const struct rpc export_subject_rpc = {
-	.path = "/biomatch.v1.AdminService/ExportSubject",
+	RPC_OF(AdminService, ExportSubject),
 	.operation = POLICY_EXPORT,
 	.officer = OFFICER_NEEDED,
-	.request = &biomatch__v1__export_subject_request__descriptor,
 	.audit = true,
 	.state_size = sizeof(struct audit_filter),
 	.prepare = export_subject_prepare,

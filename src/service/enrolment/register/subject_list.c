@@ -35,7 +35,7 @@ struct list_search {
 
 static int list_subjects_prepare(struct service_call *call)
 {
-	const Biomatch__V1__ListSubjectsRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__ListSubjectsRequest *request = CALL_REQUEST(call, ListSubjects);
 	int error = call_check_text(call, "gallery", request->gallery, 1, GALLERY_NAME_MAX);
 
 	if (!error)
@@ -72,7 +72,7 @@ static int list_add(struct service_call *call, const struct gallery_listed *from
 static int list_begin_search(struct service_call *call, const struct gallery_info *gallery,
 			     size_t max)
 {
-	const Biomatch__V1__ListSubjectsRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__ListSubjectsRequest *request = CALL_REQUEST(call, ListSubjects);
 	struct list_search *search = call->state;
 	int error =
 		spelling_fold(request->id_contains, search->part, LIST_FOLDED_LEN)
@@ -114,7 +114,7 @@ static int list_fill(struct service_call *call, struct gallery_snapshot *snapsho
 		     const struct gallery_info *gallery, size_t max,
 		     Biomatch__V1__ListSubjectsResponse *out)
 {
-	const Biomatch__V1__ListSubjectsRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__ListSubjectsRequest *request = CALL_REQUEST(call, ListSubjects);
 	struct list_search *search = call->state;
 	char *after = search->after = call_alloc(call, GALLERY_SUBJECT_MAX + 1);
 	struct gallery_listed next[LIST_AT_ONCE];
@@ -154,7 +154,7 @@ static int list_fill(struct service_call *call, struct gallery_snapshot *snapsho
 /* The page token is the last subject that the page before has read. */
 static int list_subjects(struct service_call *call, struct outcome *outcome)
 {
-	const Biomatch__V1__ListSubjectsRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__ListSubjectsRequest *request = CALL_REQUEST(call, ListSubjects);
 	size_t max = request->page_size ? request->page_size : LIST_PAGE_DEFAULT;
 	Biomatch__V1__ListSubjectsResponse *out =
 		call_message(call, &biomatch__v1__list_subjects_response__descriptor);
@@ -181,10 +181,9 @@ static int list_subjects(struct service_call *call, struct outcome *outcome)
 }
 
 const struct rpc list_subjects_rpc = {
-	.path = "/biomatch.v1.EnrolmentService/ListSubjects",
+	RPC_OF(EnrolmentService, ListSubjects),
 	.operation = POLICY_LIST,
 	.officer = OFFICER_NOTED,
-	.request = &biomatch__v1__list_subjects_request__descriptor,
 	.audit = true,
 	.state_size = sizeof(struct list_search),
 	.prepare = list_subjects_prepare,
@@ -193,7 +192,7 @@ const struct rpc list_subjects_rpc = {
 
 static int list_template(struct service_call *call, struct outcome *outcome)
 {
-	const Biomatch__V1__ReadTemplateRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__ReadTemplateRequest *request = CALL_REQUEST(call, ReadTemplate);
 	Biomatch__V1__ReadTemplateResponse *out =
 		call_message(call, &biomatch__v1__read_template_response__descriptor);
 	float *embedding = call_alloc(call, PACK_MAX_DIM * sizeof(*embedding));
@@ -221,9 +220,8 @@ static int list_template(struct service_call *call, struct outcome *outcome)
 }
 
 const struct rpc read_template_rpc = {
-	.path = "/biomatch.v1.EnrolmentService/ReadTemplate",
+	RPC_OF(EnrolmentService, ReadTemplate),
 	.operation = POLICY_TEMPLATE,
-	.request = &biomatch__v1__read_template_request__descriptor,
 	.audit = true,
 	.prepare = subject_prepare,
 	.read = list_template,

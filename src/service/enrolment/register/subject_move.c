@@ -43,7 +43,7 @@ static int move_apply(struct service_call *call, struct db_txn *txn, uint32_t *e
 
 static int move_encounter_prepare(struct service_call *call)
 {
-	const Biomatch__V1__MoveEncounterRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__MoveEncounterRequest *request = CALL_REQUEST(call, MoveEncounter);
 
 	return move_prepare(call, (struct admission){.kind = WRITE_KIND(MOVE),
 						     .gallery = request->gallery,
@@ -64,10 +64,9 @@ static int move_encounter_apply(struct service_call *call, struct db_txn *txn,
 }
 
 const struct rpc move_encounter_rpc = {
-	.path = "/biomatch.v1.EnrolmentService/MoveEncounter",
+	RPC_OF(EnrolmentService, MoveEncounter),
 	.operation = POLICY_UPDATE,
 	.officer = OFFICER_NEEDED,
-	.request = &biomatch__v1__move_encounter_request__descriptor,
 	.audit = true,
 	.shared = true,
 	.state_size = sizeof(struct admission),
@@ -77,7 +76,7 @@ const struct rpc move_encounter_rpc = {
 
 static int merge_subjects_prepare(struct service_call *call)
 {
-	const Biomatch__V1__MergeSubjectsRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__MergeSubjectsRequest *request = CALL_REQUEST(call, MergeSubjects);
 
 	return move_prepare(call, (struct admission){.kind = WRITE_KIND(MERGE),
 						     .gallery = request->gallery,
@@ -98,10 +97,9 @@ static int merge_subjects_apply(struct service_call *call, struct db_txn *txn,
 }
 
 const struct rpc merge_subjects_rpc = {
-	.path = "/biomatch.v1.EnrolmentService/MergeSubjects",
+	RPC_OF(EnrolmentService, MergeSubjects),
 	.operation = POLICY_UPDATE,
 	.officer = OFFICER_NEEDED,
-	.request = &biomatch__v1__merge_subjects_request__descriptor,
 	.audit = true,
 	.shared = true,
 	.state_size = sizeof(struct admission),
@@ -127,7 +125,8 @@ static int spread_check_gallery(struct service_call *call,
 
 static int spread_prepare(struct service_call *call)
 {
-	Biomatch__V1__UpdateEncounterGalleriesRequest *request = (void *)call->request.message;
+	Biomatch__V1__UpdateEncounterGalleriesRequest *request =
+		CALL_REQUEST(call, UpdateEncounterGalleries);
 	struct admission *write = call->state;
 	int error = subject_prepare(call);
 
@@ -219,10 +218,9 @@ static int spread_apply(struct service_call *call, struct db_txn *txn, struct ou
 }
 
 const struct rpc update_encounter_galleries_rpc = {
-	.path = "/biomatch.v1.EnrolmentService/UpdateEncounterGalleries",
+	RPC_OF(EnrolmentService, UpdateEncounterGalleries),
 	.operation = POLICY_UPDATE,
 	.officer = OFFICER_NEEDED,
-	.request = &biomatch__v1__update_encounter_galleries_request__descriptor,
 	.audit = true,
 	.shared = true,
 	.state_size = sizeof(struct admission),

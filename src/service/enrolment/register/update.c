@@ -14,7 +14,7 @@ struct update {
 
 static int update_prepare(struct service_call *call)
 {
-	const Biomatch__V1__UpdateEncounterRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__UpdateEncounterRequest *request = CALL_REQUEST(call, UpdateEncounter);
 	struct update *update = call->state;
 	int error = subject_prepare(call);
 
@@ -54,7 +54,7 @@ static int update_face(struct service_call *call, struct faceworker *worker)
 /* Sets the encounter's new facts. A field that the request leaves out keeps its value. */
 static int update_facts(struct service_call *call, struct db_txn *txn, struct admission *write)
 {
-	const Biomatch__V1__UpdateEncounterRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__UpdateEncounterRequest *request = CALL_REQUEST(call, UpdateEncounter);
 	const int64_t now_ms = clock_wall_ms();
 	struct gallery_encounter *facts = &write->encounter;
 	int error = gallery_encounter_in(call->service->options.store, txn, write->gallery,
@@ -138,10 +138,9 @@ static int update_apply(struct service_call *call, struct db_txn *txn, struct ou
 }
 
 const struct rpc update_encounter_rpc = {
-	.path = "/biomatch.v1.EnrolmentService/UpdateEncounter",
+	RPC_OF(EnrolmentService, UpdateEncounter),
 	.operation = POLICY_UPDATE,
 	.officer = OFFICER_NEEDED,
-	.request = &biomatch__v1__update_encounter_request__descriptor,
 	.audit = true,
 	.shared = true,
 	.state_size = sizeof(struct update),
@@ -155,7 +154,7 @@ const struct rpc update_encounter_rpc = {
 static int update_status_prepare(struct service_call *call)
 {
 	const Biomatch__V1__UpdateEncounterStatusRequest *request =
-		(const void *)call->request.message;
+		CALL_REQUEST(call, UpdateEncounterStatus);
 	struct admission *write = call->state;
 	bool inactive = false;
 	int error = subject_prepare(call);
@@ -198,10 +197,9 @@ static int update_status_apply(struct service_call *call, struct db_txn *txn,
 }
 
 const struct rpc update_encounter_status_rpc = {
-	.path = "/biomatch.v1.EnrolmentService/UpdateEncounterStatus",
+	RPC_OF(EnrolmentService, UpdateEncounterStatus),
 	.operation = POLICY_UPDATE,
 	.officer = OFFICER_NEEDED,
-	.request = &biomatch__v1__update_encounter_status_request__descriptor,
 	.audit = true,
 	.shared = true,
 	.state_size = sizeof(struct admission),

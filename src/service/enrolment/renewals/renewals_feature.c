@@ -212,7 +212,7 @@ static int renewals_forget(struct service_call *call, struct db_txn *txn,
 
 static int list_renewals_prepare(struct service_call *call)
 {
-	const Biomatch__V1__ListRenewalsRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__ListRenewalsRequest *request = CALL_REQUEST(call, ListRenewals);
 	int error = call_check_text(call, "gallery", request->gallery, 1, GALLERY_NAME_MAX);
 
 	if (!error && *request->page_token && strlen(request->page_token) != 2 * ITEM_KEY_BYTES)
@@ -223,7 +223,7 @@ static int list_renewals_prepare(struct service_call *call)
 static int list_renewals_fill(struct service_call *call, struct db_txn *txn,
 			      Biomatch__V1__ListRenewalsResponse *out)
 {
-	const Biomatch__V1__ListRenewalsRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__ListRenewalsRequest *request = CALL_REQUEST(call, ListRenewals);
 	char prefix[ITEM_NAME_LEN], *name = call_alloc(call, ITEM_NAME_LEN);
 	uint8_t owner[REQUESTS_OWNER_LEN];
 	int error = renewal_name(call->service, txn, request->gallery, NULL, owner, prefix);
@@ -261,12 +261,8 @@ static int list_renewals(struct service_call *call, struct outcome *outcome)
 }
 
 static const struct rpc list_renewals_rpc = {
-	.path = "/biomatch.v1.EnrolmentService/ListRenewals",
-	.operation = POLICY_LIST,
-	.request = &biomatch__v1__list_renewals_request__descriptor,
-	.audit = true,
-	.prepare = list_renewals_prepare,
-	.read = list_renewals,
+	RPC_OF(EnrolmentService, ListRenewals), .operation = POLICY_LIST, .audit = true,
+	.prepare = list_renewals_prepare,       .read = list_renewals,
 };
 
 static const struct rpc *const rpcs[] = {&list_renewals_rpc, NULL};

@@ -195,18 +195,14 @@ static int commission_measure(struct service_call *call, struct outcome *outcome
 }
 
 const struct rpc measure_liveness_rpc = {
-	.path = "/biomatch.v1.LivenessService/MeasureLiveness",
-	.operation = POLICY_CALIBRATE,
-	.request = &biomatch__v1__measure_liveness_request__descriptor,
-	.state_size = sizeof(struct commission),
-	.audit = true,
-	.prepare = commission_prepare_measure,
-	.read = commission_measure,
+	RPC_OF(LivenessService, MeasureLiveness), .operation = POLICY_CALIBRATE,
+	.state_size = sizeof(struct commission),  .audit = true,
+	.prepare = commission_prepare_measure,    .read = commission_measure,
 };
 
 static int commission_prepare_accept(struct service_call *call)
 {
-	const Biomatch__V1__AcceptLivenessRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__AcceptLivenessRequest *request = CALL_REQUEST(call, AcceptLiveness);
 	const enum commission_action action = request->force ? COMMISSION_FORCE : COMMISSION_ACCEPT;
 
 	return commission_prepare(call, action) ?: call_check_request_id(call, request->request_id);
@@ -235,10 +231,9 @@ static int commission_accept(struct service_call *call, struct db_txn *txn, stru
 }
 
 const struct rpc accept_liveness_rpc = {
-	.path = "/biomatch.v1.LivenessService/AcceptLiveness",
+	RPC_OF(LivenessService, AcceptLiveness),
 	.operation = POLICY_CALIBRATE,
 	.officer = OFFICER_NEEDED,
-	.request = &biomatch__v1__accept_liveness_request__descriptor,
 	.state_size = sizeof(struct commission),
 	.audit = true,
 	.shared = true,
@@ -249,7 +244,7 @@ const struct rpc accept_liveness_rpc = {
 
 static int commission_prepare_withdraw(struct service_call *call)
 {
-	const Biomatch__V1__WithdrawLivenessRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__WithdrawLivenessRequest *request = CALL_REQUEST(call, WithdrawLiveness);
 	int error = commission_prepare(call, COMMISSION_WITHDRAW);
 
 	if (!error && !*request->cameras)
@@ -305,10 +300,9 @@ static int commission_withdraw(struct service_call *call, struct db_txn *txn,
 }
 
 const struct rpc withdraw_liveness_rpc = {
-	.path = "/biomatch.v1.LivenessService/WithdrawLiveness",
+	RPC_OF(LivenessService, WithdrawLiveness),
 	.operation = POLICY_CALIBRATE,
 	.officer = OFFICER_NEEDED,
-	.request = &biomatch__v1__withdraw_liveness_request__descriptor,
 	.state_size = sizeof(struct commission),
 	.audit = true,
 	.shared = true,

@@ -28,7 +28,7 @@ static int analysis_face(struct service_call *call, struct faceworker *worker)
 
 static int analyse_prepare(struct service_call *call)
 {
-	const Biomatch__V1__AnalyseRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__AnalyseRequest *request = CALL_REQUEST(call, Analyse);
 	struct analysis *analysis = call->state;
 	int error = call_allow(call, request->purpose, NULL);
 
@@ -159,9 +159,8 @@ static int analyse_decide(struct service_call *call, struct outcome *outcome)
 }
 
 const struct rpc analyse_rpc = {
-	.path = "/biomatch.v1.AnalysisService/Analyse",
+	RPC_OF(AnalysisService, Analyse),
 	.operation = POLICY_ANALYSE,
-	.request = &biomatch__v1__analyse_request__descriptor,
 	.state_size = sizeof(struct analysis),
 	.prepare = analyse_prepare,
 	.face = analysis_face,
@@ -170,7 +169,7 @@ const struct rpc analyse_rpc = {
 
 static int extract_prepare(struct service_call *call)
 {
-	const Biomatch__V1__ExtractRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__ExtractRequest *request = CALL_REQUEST(call, Extract);
 	struct analysis *analysis = call->state;
 	int error = call_allow(call, request->purpose, NULL);
 
@@ -199,9 +198,8 @@ static int extract_decide(struct service_call *call, struct outcome *outcome)
 }
 
 const struct rpc extract_rpc = {
-	.path = "/biomatch.v1.AnalysisService/Extract",
+	RPC_OF(AnalysisService, Extract),
 	.operation = POLICY_EXTRACT,
-	.request = &biomatch__v1__extract_request__descriptor,
 	.audit = true,
 	.state_size = sizeof(struct analysis),
 	.prepare = extract_prepare,

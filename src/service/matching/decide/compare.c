@@ -42,7 +42,7 @@ int compare_allow(struct service_call *call, const char *purpose)
 
 static int compare_prepare(struct service_call *call)
 {
-	const Biomatch__V1__CompareRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__CompareRequest *request = CALL_REQUEST(call, Compare);
 	struct compare *compare = call->state;
 	int error = compare_allow(call, request->purpose);
 
@@ -221,7 +221,7 @@ Biomatch__V1__CompareResponse compare_repeat(struct compare_summary from)
 static int compare_return_templates(struct service_call *call, const struct compare *compare,
 				    Biomatch__V1__CompareResponse *out)
 {
-	const Biomatch__V1__CompareRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__CompareRequest *request = CALL_REQUEST(call, Compare);
 
 	if (!request->return_templates || !out->band || !compare->probe.embedding ||
 	    !compare->reference.embedding)
@@ -247,9 +247,8 @@ static int compare_answer(struct service_call *call, struct outcome *outcome)
 }
 
 const struct rpc compare_rpc = {
-	.path = "/biomatch.v1.MatchingService/Compare",
+	RPC_OF(MatchingService, Compare),
 	.operation = POLICY_COMPARE,
-	.request = &biomatch__v1__compare_request__descriptor,
 	.audit = true,
 	.state_size = sizeof(struct compare),
 	.prepare = compare_prepare,

@@ -67,7 +67,7 @@ static int document_prepare(struct service_call *call)
 {
 	static const char *const fields[] = {
 		[PASSIVE_FILE_SOD] = "sod", [PASSIVE_FILE_DG2] = "dg2", [PASSIVE_FILE_DG1] = "dg1"};
-	const Biomatch__V1__VerifyDocumentRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__VerifyDocumentRequest *request = CALL_REQUEST(call, VerifyDocument);
 	struct document *document = call->state;
 	int error = compare_allow(call, request->purpose);
 
@@ -232,9 +232,8 @@ static int document_decide(struct service_call *call, struct outcome *outcome)
 }
 
 const struct rpc verify_document_rpc = {
-	.path = "/biomatch.v1.MatchingService/VerifyDocument",
+	RPC_OF(MatchingService, VerifyDocument),
 	.operation = POLICY_VERIFY_DOCUMENT,
-	.request = &biomatch__v1__verify_document_request__descriptor,
 	.audit = true,
 	.state_size = sizeof(struct document),
 	.prepare = document_prepare,

@@ -54,7 +54,7 @@ static int duplicates_read_token(const char *token, struct duplicates *all)
 
 static int duplicates_prepare(struct service_call *call)
 {
-	const Biomatch__V1__FindDuplicatesRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__FindDuplicatesRequest *request = CALL_REQUEST(call, FindDuplicates);
 	struct duplicates *all = call->state;
 	int error = call_check_text(call, "gallery", request->gallery, 1, GALLERY_NAME_MAX);
 
@@ -338,9 +338,8 @@ static int duplicates_decide(struct service_call *call, struct outcome *outcome)
 }
 
 const struct rpc find_duplicates_rpc = {
-	.path = "/biomatch.v1.MatchingService/FindDuplicates",
+	RPC_OF(MatchingService, FindDuplicates),
 	.operation = POLICY_DUPLICATES,
-	.request = &biomatch__v1__find_duplicates_request__descriptor,
 	.audit = true,
 	.state_size = sizeof(struct duplicates),
 	.prepare = duplicates_prepare,

@@ -153,7 +153,7 @@ int identify_prepare_max(struct service_call *call, uint32_t wanted, struct sear
 
 static int identify_prepare(struct service_call *call)
 {
-	const Biomatch__V1__IdentifyRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__IdentifyRequest *request = CALL_REQUEST(call, Identify);
 	struct identify *identify = call->state;
 	int error = 0;
 
@@ -302,9 +302,8 @@ static int identify_decide(struct service_call *call, struct outcome *outcome)
 }
 
 const struct rpc identify_rpc = {
-	.path = "/biomatch.v1.MatchingService/Identify",
+	RPC_OF(MatchingService, Identify),
 	.operation = POLICY_IDENTIFY,
-	.request = &biomatch__v1__identify_request__descriptor,
 	.audit = true,
 	.state_size = sizeof(struct identify),
 	.prepare = identify_prepare,

@@ -23,7 +23,7 @@ struct verify {
 
 static int verify_prepare(struct service_call *call)
 {
-	const Biomatch__V1__VerifyRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__VerifyRequest *request = CALL_REQUEST(call, Verify);
 	struct verify *verify = call->state;
 	int error = call_check_text(call, "gallery", request->gallery, 1, GALLERY_NAME_MAX);
 
@@ -205,7 +205,7 @@ static int verify_refer(struct service_call *call, struct verify *verify, char *
 
 static int verify_decide(struct service_call *call, struct outcome *outcome)
 {
-	const Biomatch__V1__VerifyRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__VerifyRequest *request = CALL_REQUEST(call, Verify);
 	const struct verify *verify = call->state;
 	Biomatch__V1__VerifyResponse *out =
 		call_message(call, &biomatch__v1__verify_response__descriptor);
@@ -260,9 +260,8 @@ static void verify_settle(struct service_call *call)
 }
 
 const struct rpc verify_rpc = {
-	.path = "/biomatch.v1.MatchingService/Verify",
+	RPC_OF(MatchingService, Verify),
 	.operation = POLICY_VERIFY,
-	.request = &biomatch__v1__verify_request__descriptor,
 	.audit = true,
 	.state_size = sizeof(struct verify),
 	.prepare = verify_prepare,

@@ -50,7 +50,7 @@ static int expect_too_many(struct service_call *call, int error)
 
 static int expect_prepare(struct service_call *call)
 {
-	const Biomatch__V1__ExpectRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__ExpectRequest *request = CALL_REQUEST(call, Expect);
 	int error = call_check_text(call, "name", request->name, 1, SEARCH_LIST_MAX);
 
 	if (!error)
@@ -110,7 +110,7 @@ static int expect_find_subject(struct service_call *call, struct db_txn *txn, co
 static int expect_find_subjects(struct service_call *call, struct db_txn *txn,
 				struct list_subjects *named, Biomatch__V1__ExpectResponse *out)
 {
-	const Biomatch__V1__ExpectRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__ExpectRequest *request = CALL_REQUEST(call, Expect);
 	const size_t n = request->n_subject_ids;
 
 	out->not_enrolled_hidden = !policy_has_operation(call->purpose, POLICY_READ);
@@ -148,7 +148,7 @@ static bool expect_has(const struct list_subjects *subjects, const uint8_t *owne
 
 static bool expect_is_dry(const struct service_call *call)
 {
-	return ((const Biomatch__V1__ExpectRequest *)call->request.message)->dry_run;
+	return CALL_REQUEST(call, Expect)->dry_run;
 }
 
 /* Writes only what changes; the list gets its length and its revision. */
@@ -220,7 +220,7 @@ static int expect_write(struct service_call *call, struct db_txn *txn,
 			const struct list_place *place, const Biomatch__V1__ExpectedList *before,
 			Biomatch__V1__ExpectResponse *out)
 {
-	const Biomatch__V1__ExpectRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__ExpectRequest *request = CALL_REQUEST(call, Expect);
 	const bool erases = request->replace && !request->n_subject_ids;
 	struct list_subjects named;
 	int error;
@@ -277,13 +277,8 @@ static int expect_apply(struct service_call *call, struct db_txn *txn, struct ou
 }
 
 const struct rpc expect_rpc = {
-	.path = "/biomatch.v1.LaneService/Expect",
-	.operation = POLICY_EXPECT,
-	.request = &biomatch__v1__expect_request__descriptor,
-	.audit = true,
-	.shared = true,
-	.prepare = expect_prepare,
-	.apply = expect_apply,
+	RPC_OF(LaneService, Expect), .operation = POLICY_EXPECT, .audit = true, .shared = true,
+	.prepare = expect_prepare,   .apply = expect_apply,
 };
 
 static int list_expected_prepare(struct service_call *call)
@@ -322,10 +317,6 @@ static int list_expected(struct service_call *call, struct outcome *outcome)
 }
 
 const struct rpc list_expected_rpc = {
-	.path = "/biomatch.v1.LaneService/ListExpected",
-	.operation = POLICY_EXPECT,
-	.request = &biomatch__v1__list_expected_request__descriptor,
-	.audit = true,
-	.prepare = list_expected_prepare,
-	.read = list_expected,
+	RPC_OF(LaneService, ListExpected), .operation = POLICY_EXPECT, .audit = true,
+	.prepare = list_expected_prepare,  .read = list_expected,
 };

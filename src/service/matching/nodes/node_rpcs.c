@@ -28,7 +28,7 @@ static int rows_check_here(struct service_call *call)
 
 static int greet_prepare(struct service_call *call)
 {
-	const Biomatch__Node__V1__GreetRequest *request = (const void *)call->request.message;
+	const Biomatch__Node__V1__GreetRequest *request = CALL_REQUEST(call, Greet);
 	int error = call_allow(call, request->purpose, NULL);
 
 	return error ? error : rows_check_here(call);
@@ -47,9 +47,8 @@ static int greet_decide(struct service_call *call, struct outcome *outcome)
 }
 
 const struct rpc greet_rpc = {
-	.path = NODES_GREET,
+	RPC_OF(NodeService, Greet),
 	.operation = POLICY_SHARE,
-	.request = &biomatch__node__v1__greet_request__descriptor,
 	.prepare = greet_prepare,
 	.decide = greet_decide,
 };
@@ -94,7 +93,7 @@ static bool rows_is_template(const struct service_call *call, size_t len)
 
 static int rows_prepare(struct service_call *call)
 {
-	const Biomatch__Node__V1__SearchRowsRequest *request = (const void *)call->request.message;
+	const Biomatch__Node__V1__SearchRowsRequest *request = CALL_REQUEST(call, SearchRows);
 	struct rows *rows = call->state;
 	int error = call_check_text(call, "gallery", request->gallery, 1, GALLERY_NAME_MAX);
 
@@ -165,7 +164,7 @@ static int rows_add_result(struct service_call *call, const struct gallery_pass 
 static int rows_search(struct service_call *call, struct gallery_snapshot *snapshot,
 		       const struct gallery_info *gallery)
 {
-	const Biomatch__Node__V1__SearchRowsRequest *request = (const void *)call->request.message;
+	const Biomatch__Node__V1__SearchRowsRequest *request = CALL_REQUEST(call, SearchRows);
 	const struct gallery_crew crew = {search_share, call->service->share};
 	const struct gallery_rows range = {request->from, request->before};
 	struct gallery_search *list[GALLERY_MAX_SEARCHES];
@@ -208,7 +207,7 @@ static const struct gallery_info *rows_choose_set(struct rows *rows,
 
 static int rows_answer(struct service_call *call, struct gallery_snapshot *snapshot)
 {
-	const Biomatch__Node__V1__SearchRowsRequest *request = (const void *)call->request.message;
+	const Biomatch__Node__V1__SearchRowsRequest *request = CALL_REQUEST(call, SearchRows);
 	struct rows *rows = call->state;
 	const struct gallery_info *set;
 	struct gallery_info gallery;
@@ -302,9 +301,8 @@ static int rows_decide(struct service_call *call, struct outcome *outcome)
 }
 
 const struct rpc search_rows_rpc = {
-	.path = NODES_SEARCH,
+	RPC_OF(NodeService, SearchRows),
 	.operation = POLICY_SHARE,
-	.request = &biomatch__node__v1__search_rows_request__descriptor,
 	.state_size = sizeof(struct rows),
 	.prepare = rows_prepare,
 	.scan = rows_scan,

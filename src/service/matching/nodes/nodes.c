@@ -121,9 +121,9 @@ static void node_greet(struct node *node)
 
 	request.purpose = nodes_purpose(node->cluster->service, &node->arena);
 	if (request.purpose)
-		reply = (const void *)node_call(node, NODES_GREET, &request.base,
-						&biomatch__node__v1__greet_response__descriptor,
-						NODES_GREET_MS, why);
+		reply = WIRE_AS(Biomatch__Node__V1__GreetResponse,
+				node_call(node, WIRE_CALL(NodeService, Greet, &request),
+					  NODES_GREET_MS, why));
 	pthread_mutex_lock(&node->cluster->lock);
 	if (!node->cluster->closing)
 		node_note(node, reply ? reply->node : NULL, why);
@@ -151,13 +151,15 @@ static const Biomatch__Node__V1__SearchRowsResponse *node_search(struct node *no
 		error = node_connect(node, why);
 	if (!error) {
 		biomatch_client_set_position(node->client, position);
-		reply = node_call(node, NODES_SEARCH, request,
-				  &biomatch__node__v1__search_rows_response__descriptor,
-				  NODES_SEARCH_MS, why);
+		reply = node_call(
+			node,
+			WIRE_CALL(NodeService, SearchRows,
+				  WIRE_AS(Biomatch__Node__V1__SearchRowsRequest, request)),
+			NODES_SEARCH_MS, why);
 	}
 	if (!reply)
 		log_info("share_failed", "target=%s reason=%s", node->target, why);
-	return (const void *)reply;
+	return WIRE_AS(Biomatch__Node__V1__SearchRowsResponse, reply);
 }
 
 /* Under the lock, which is left meanwhile. */

@@ -11,8 +11,6 @@
 #include "biomatch/node/v1/node_service.pb-c.h"
 #include "service/core/call.h"
 
-#define NODES_GREET     "/biomatch.node.v1.NodeService/Greet"
-#define NODES_SEARCH    "/biomatch.node.v1.NodeService/SearchRows"
 #define NODES_MAX_NODES 16
 
 struct nodes;

@@ -156,7 +156,7 @@ static int all_nodes_fetch(struct service_call *call, const char *node, bool onl
 
 static bool all_nodes_leaves_out(const struct service_call *call, const char *node)
 {
-	const Biomatch__V1__GetErrorRatesRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__GetErrorRatesRequest *request = CALL_REQUEST(call, GetErrorRates);
 
 	for (size_t i = 0; i < request->n_without_nodes; i++) {
 		if (!strcmp(request->without_nodes[i], node))

@@ -23,7 +23,7 @@ static bool error_rates_is_month(const char *text)
 
 static int error_rates_prepare(struct service_call *call)
 {
-	const Biomatch__V1__GetErrorRatesRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__GetErrorRatesRequest *request = CALL_REQUEST(call, GetErrorRates);
 	int error = call_allow(call, request->purpose, NULL);
 
 	if (!error && !error_rates_is_month(request->month))
@@ -90,7 +90,7 @@ static int error_rates_part_ages(struct service_call *call,
 
 static bool error_rates_wants_all(const struct service_call *call)
 {
-	const Biomatch__V1__GetErrorRatesRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__GetErrorRatesRequest *request = CALL_REQUEST(call, GetErrorRates);
 
 	return request->all_nodes && call->service->ledger;
 }
@@ -118,7 +118,7 @@ static int error_rates_await(struct service_call *call, struct outcome *outcome)
 /* On the writer's thread, since what is counted reaches the store there. */
 static int error_rates_read(struct service_call *call, struct db_txn *txn, struct outcome *outcome)
 {
-	const Biomatch__V1__GetErrorRatesRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__GetErrorRatesRequest *request = CALL_REQUEST(call, GetErrorRates);
 	Biomatch__V1__GetErrorRatesResponse *out =
 		call_message(call, &biomatch__v1__get_error_rates_response__descriptor);
 	int error = out ? rate_counts_read(call, txn, request->month, out) : BM_ENOMEM;
@@ -144,9 +144,8 @@ static int error_rates_read(struct service_call *call, struct db_txn *txn, struc
 }
 
 const struct rpc get_error_rates_rpc = {
-	.path = "/biomatch.v1.AdminService/GetErrorRates",
+	RPC_OF(AdminService, GetErrorRates),
 	.operation = POLICY_REPORT,
-	.request = &biomatch__v1__get_error_rates_request__descriptor,
 	.state_size = sizeof(struct all_nodes),
 	.audit = true,
 	.prepare = error_rates_prepare,

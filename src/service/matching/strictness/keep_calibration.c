@@ -10,7 +10,7 @@ struct keep {
 
 static int keep_prepare(struct service_call *call)
 {
-	const Biomatch__V1__KeepCalibrationRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__KeepCalibrationRequest *request = CALL_REQUEST(call, KeepCalibration);
 	struct keep *keep = call->state;
 	int error = call_check_text(call, "gallery", request->gallery, 1, GALLERY_NAME_MAX);
 
@@ -61,9 +61,8 @@ static int keep_apply(struct service_call *call, struct db_txn *txn, struct outc
 }
 
 const struct rpc keep_calibration_rpc = {
-	.path = "/biomatch.v1.AdminService/KeepCalibration",
+	RPC_OF(AdminService, KeepCalibration),
 	.operation = POLICY_CALIBRATE,
-	.request = &biomatch__v1__keep_calibration_request__descriptor,
 	.audit = true,
 	.shared = true,
 	.state_size = sizeof(struct keep),

@@ -44,7 +44,7 @@ static int measure_begin(struct service_call *call, uint32_t wanted)
 
 static int measure_prepare(struct service_call *call)
 {
-	const Biomatch__V1__MeasureGalleryRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__MeasureGalleryRequest *request = CALL_REQUEST(call, MeasureGallery);
 	struct measure *m = call->state;
 	int error = call_check_text(call, "gallery", request->gallery, 1, GALLERY_NAME_MAX);
 
@@ -71,7 +71,7 @@ static int measure_prepare(struct service_call *call)
 
 static int measure_choose_model(struct service_call *call, struct gallery_snapshot *snapshot)
 {
-	const Biomatch__V1__MeasureGalleryRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__MeasureGalleryRequest *request = CALL_REQUEST(call, MeasureGallery);
 	struct measure *m = call->state;
 	struct gallery_info staged;
 
@@ -307,9 +307,8 @@ static int measure_decide(struct service_call *call, struct outcome *outcome)
 }
 
 const struct rpc measure_gallery_rpc = {
-	.path = "/biomatch.v1.MatchingService/MeasureGallery",
+	RPC_OF(MatchingService, MeasureGallery),
 	.operation = POLICY_CALIBRATE,
-	.request = &biomatch__v1__measure_gallery_request__descriptor,
 	.audit = true,
 	.state_size = sizeof(struct measure),
 	.prepare = measure_prepare,

@@ -18,7 +18,7 @@ struct extension {
 
 static int extend_prepare(struct service_call *call)
 {
-	const Biomatch__V1__ExtendOutageRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__ExtendOutageRequest *request = CALL_REQUEST(call, ExtendOutage);
 	const int error = call_allow(call, request->purpose, NULL);
 
 	if (error)
@@ -89,9 +89,8 @@ static void extend_settle(struct service_call *call)
 }
 
 const struct rpc extend_outage_rpc = {
-	.path = "/biomatch.v1.AdminService/ExtendOutage",
+	RPC_OF(AdminService, ExtendOutage),
 	.operation = POLICY_ADMIN,
-	.request = &biomatch__v1__extend_outage_request__descriptor,
 	.state_size = sizeof(struct extension),
 	.audit = true,
 	.prepare = extend_prepare,

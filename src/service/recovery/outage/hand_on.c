@@ -8,7 +8,6 @@
 #include "service/matching/standing/unshared.h"
 #include "service/replication/standby/pair.h"
 
-#define HAND_ON_PATH       "/biomatch.node.v1.NodeService/OfferSuspicions"
 #define HAND_ON_CONTEXT    "suspicions"
 #define HAND_ON_CALL_MS    5000
 #define HAND_ON_AGAIN_MS   1000
@@ -23,7 +22,7 @@ struct hand_on {
 static int hand_on_prepare(struct service_call *call)
 {
 	const Biomatch__Node__V1__OfferSuspicionsRequest *request =
-		(const void *)call->request.message;
+		CALL_REQUEST(call, OfferSuspicions);
 	const struct bytes sealed = {request->sealed.data, request->sealed.len};
 	const size_t len = sealed.len > KEYS_SEAL_OVERHEAD ? sealed.len - KEYS_SEAL_OVERHEAD : 0;
 	struct hand_on *offer = call->state;
@@ -60,9 +59,8 @@ static int hand_on_apply(struct service_call *call, struct db_txn *txn, struct o
 }
 
 const struct rpc offer_suspicions_rpc = {
-	.path = HAND_ON_PATH,
+	RPC_OF(NodeService, OfferSuspicions),
 	.operation = POLICY_FOLLOW,
-	.request = &biomatch__node__v1__offer_suspicions_request__descriptor,
 	.state_size = sizeof(struct hand_on),
 	.audit = true,
 	.shared = true,
@@ -110,8 +108,8 @@ static int hand_on_send(struct job_step *step, struct link *link, const struct h
 		return error;
 	request.purpose = (char *)(uintptr_t)options->leader.purpose;
 	request.sealed = (ProtobufCBinaryData){plain.len + KEYS_SEAL_OVERHEAD, sealed};
-	error = biomatch_client_call(link->client, HAND_ON_PATH, &request.base,
-				     &biomatch__node__v1__offer_suspicions_response__descriptor,
+	error = biomatch_client_call(link->client,
+				     WIRE_CALL(NodeService, OfferSuspicions, &request),
 				     HAND_ON_CALL_MS, &link->arena, &reply, &status);
 	if (!error && status.code != GRPC_OK && !biomatch_status_is_retryable(&status)) {
 		log_warning("suspicions_not_shared", "message=%s hint=%s", status.message,

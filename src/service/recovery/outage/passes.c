@@ -92,7 +92,7 @@ int passes_mark(struct service_call *call, struct db_txn *txn)
 static int passes_prepare(struct service_call *call)
 {
 	const Biomatch__V1__ListDoubtfulPassesRequest *request =
-		(const void *)call->request.message;
+		CALL_REQUEST(call, ListDoubtfulPasses);
 	const int error = call_allow(call, request->purpose, NULL);
 
 	call->item.priority = BATCH_BULK;
@@ -289,9 +289,8 @@ static int passes_read(struct service_call *call, struct outcome *outcome)
 }
 
 const struct rpc list_doubtful_passes_rpc = {
-	.path = "/biomatch.v1.AdminService/ListDoubtfulPasses",
+	RPC_OF(AdminService, ListDoubtfulPasses),
 	.operation = POLICY_ADMIN,
-	.request = &biomatch__v1__list_doubtful_passes_request__descriptor,
 	.state_size = sizeof(struct passes),
 	.audit = true,
 	.prepare = passes_prepare,

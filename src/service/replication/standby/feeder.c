@@ -317,7 +317,7 @@ struct changes_call {
 
 static int changes_prepare(struct service_call *call)
 {
-	const Biomatch__V1__StreamChangesRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__StreamChangesRequest *request = CALL_REQUEST(call, StreamChanges);
 	struct changes_place place;
 	int64_t since_ms, sent_ms;
 	int error = call_allow(call, request->purpose, NULL);
@@ -336,7 +336,7 @@ static int changes_prepare(struct service_call *call)
 /* A caller that names its place is the peer, and may show that this daemon has lost the lead. */
 static int changes_hear_peer(struct service_call *call, struct db_txn *txn, struct rank *rank)
 {
-	const Biomatch__V1__StreamChangesRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__StreamChangesRequest *request = CALL_REQUEST(call, StreamChanges);
 	struct writer_log_stat log;
 	int error = place_rank_from_wire(txn, request->after, request->leads_since,
 					 request->history, rank);
@@ -379,7 +379,7 @@ static int changes_find_next(struct db_txn *txn, const Biomatch__V1__StreamChang
 /* A refusal is an outcome: it must not undo that the lead is lost. */
 static int changes_apply(struct service_call *call, struct db_txn *txn, struct outcome *outcome)
 {
-	const Biomatch__V1__StreamChangesRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__StreamChangesRequest *request = CALL_REQUEST(call, StreamChanges);
 	const struct writer *writer = call->service->options.writer;
 	struct changes_call *state = call->state;
 	int error;
@@ -449,7 +449,7 @@ static void changes_send_comparison(struct service_call *call, const struct rank
 
 static int changes_open(struct service_call *call)
 {
-	const Biomatch__V1__StreamChangesRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__StreamChangesRequest *request = CALL_REQUEST(call, StreamChanges);
 	struct changes_call *state = call->state;
 
 	if (!request->compare)
@@ -487,9 +487,8 @@ static void changes_cancel(struct service_call *call)
 }
 
 const struct rpc stream_changes_rpc = {
-	.path = "/biomatch.v1.AdminService/StreamChanges",
+	RPC_OF(AdminService, StreamChanges),
 	.operation = POLICY_FOLLOW,
-	.request = &biomatch__v1__stream_changes_request__descriptor,
 	.state_size = sizeof(struct changes_call),
 	.prepare = changes_prepare,
 	.apply = changes_apply,

@@ -225,7 +225,7 @@ static int follow_advance(struct follow *follow, uint64_t head, uint64_t tally)
 
 static int follow_take(void *ctx, const ProtobufCMessage *message)
 {
-	const Biomatch__V1__StreamChangesResponse *from = (const void *)message;
+	const Biomatch__V1__StreamChangesResponse *from = WIRE_AS(StreamChangesResponse, message);
 	struct follow *follow = ctx;
 	int64_t sent_ms;
 	int error = 0;

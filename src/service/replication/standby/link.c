@@ -98,9 +98,9 @@ static void link_call(struct link *link, Biomatch__V1__StreamChangesRequest requ
 	wire_set_time(&sent, steady_vouch());
 	request.sent_at = sent.seconds ? &sent : NULL;
 	request.purpose = (char *)(uintptr_t)link->service->options.leader.purpose;
-	error = biomatch_client_stream(
-		link->client, "/biomatch.v1.AdminService/StreamChanges", &request.base,
-		&biomatch__v1__stream_changes_response__descriptor, &stream, &link->arena, &status);
+	error = biomatch_client_stream(link->client,
+				       WIRE_CALL(AdminService, StreamChanges, &request), &stream,
+				       &link->arena, &status);
 	link_note_end(link, error, &status);
 }
 
@@ -147,7 +147,7 @@ static int link_read_rank(const struct link_comparison *comparison,
 static int link_take_comparison(void *ctx, const ProtobufCMessage *message)
 {
 	struct link_comparison *comparison = ctx;
-	const Biomatch__V1__StreamChangesResponse *from = (const void *)message;
+	const Biomatch__V1__StreamChangesResponse *from = WIRE_AS(StreamChangesResponse, message);
 	const int error = link_read_rank(comparison, from);
 
 	rank_set_version(comparison->rank, from->version);
@@ -182,19 +182,17 @@ bool link_compare(struct link *link, uint32_t idle_ms, struct rank *out)
 bool link_peer_is_passive(struct link *link)
 {
 	Grpc__Health__V1__HealthCheckRequest request = GRPC__HEALTH__V1__HEALTH_CHECK_REQUEST__INIT;
-	char service[] = "biomatch.v1.EnrolmentService";
+	char service[] = WIRE_SERVICE(EnrolmentService);
 	struct biomatch_status status;
 	ProtobufCMessage *reply = NULL;
 	bool is_passive;
 
 	request.service = service;
-	is_passive =
-		!biomatch_client_call(link->client, "/grpc.health.v1.Health/Check", &request.base,
-				      &grpc__health__v1__health_check_response__descriptor,
-				      LINK_WAIT_MS, &link->arena, &reply, &status) &&
-		reply &&
-		((const Grpc__Health__V1__HealthCheckResponse *)(void *)reply)->status !=
-			GRPC__HEALTH__V1__HEALTH_CHECK_RESPONSE__SERVING_STATUS__SERVING;
+	is_passive = !biomatch_client_call(link->client, WIRE_CALL(Health, Check, &request),
+					   LINK_WAIT_MS, &link->arena, &reply, &status) &&
+		     reply &&
+		     WIRE_AS(Grpc__Health__V1__HealthCheckResponse, reply)->status !=
+			     GRPC__HEALTH__V1__HEALTH_CHECK_RESPONSE__SERVING_STATUS__SERVING;
 	arena_reset(&link->arena);
 	return is_passive;
 }

@@ -19,7 +19,7 @@ struct promotion {
 
 static int promote_prepare(struct service_call *call)
 {
-	const Biomatch__V1__PromoteStandbyRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__PromoteStandbyRequest *request = CALL_REQUEST(call, PromoteStandby);
 	int error = call_allow(call, request->purpose, NULL);
 
 	return error ? error : call_check_request_id(call, request->request_id);
@@ -85,7 +85,7 @@ static int promote_answer(struct service_call *call, struct promotion *promotion
 
 static int promote_apply(struct service_call *call, struct db_txn *txn, struct outcome *outcome)
 {
-	const Biomatch__V1__PromoteStandbyRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__PromoteStandbyRequest *request = CALL_REQUEST(call, PromoteStandby);
 	const struct writer *writer = call->service->options.writer;
 	struct promotion *promotion = call->state;
 	int error;
@@ -122,9 +122,8 @@ static void promote_settle(struct service_call *call)
 }
 
 const struct rpc promote_standby_rpc = {
-	.path = "/biomatch.v1.AdminService/PromoteStandby",
+	RPC_OF(AdminService, PromoteStandby),
 	.operation = POLICY_PROMOTE,
-	.request = &biomatch__v1__promote_standby_request__descriptor,
 	.state_size = sizeof(struct promotion),
 	.audit = true,
 	.prepare = promote_prepare,
