@@ -82,6 +82,7 @@ lint-c: layers check-format
 	tests/lint/lengths
 	tests/lint/statics
 	tests/lint/guards
+	tests/lint/messages $(WIRE_NAMES).h
 
 lint: lint-c $(GEN)/descriptor_set.pb
 	$(GENERATE) --check
