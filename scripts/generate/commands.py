@@ -59,10 +59,17 @@ def fields(options: Row) -> Iterator[str]:
     yield from c_block("const struct option_field option_fields[] =", map(field_row, options, options.values()))
 
 
+def declarations(commands: Row) -> Iterator[str]:
+    """Each definition is compiled with its declaration, and a function that no command names fails for the lack of one."""
+    yield from ("", "struct call;", "struct cli;", "", "/* Each returns an exit code. */")
+    yield from dict.fromkeys(f"int {command['run']}(struct cli *cli);" for command in commands.values() if "run" in command)
+    yield ""
+    yield from (f"extern const struct call {command['call']};" for command in commands.values() if "call" in command)
+
+
 def tables(source: Row) -> Iterator[str]:
     options, commands = source["options"], source["commands"]
-    yield from ('#include "command.h"', "")
-    yield from (f"extern const struct call {command['call']};" for command in commands.values() if "call" in command)
+    yield '#include "command.h"'
     first, *further = ("KEY_" + symbol(name).upper() for name in options)
     yield from c_block("enum", [first + " = OPTION_FIRST_KEY", *further, "END_KEY"])
     yield "const int option_end_key = END_KEY;"
@@ -180,6 +187,7 @@ def read() -> Row:
 def generate(files: Files) -> None:
     source = read()
     options, commands = source["options"], source["commands"]
+    files.put_c("src/cli/commands.gen.h", SOURCE, declarations(commands))
     files.put_c("src/cli/commands.gen.c", SOURCE, tables(source))
     files.put_c("src/cli/command_groups.gen.c", SOURCE, known_words(source, files))
     files.put_c("src/cli/option_fields.gen.c", SOURCE, fields(options))

@@ -1,6 +1,6 @@
 /*
  * What the commands of `biomatch` share: the options, the connection, and the
- * ways to print. A command is a row of the table in main.c and a function that
+ * ways to print. A command is a row of commands.yaml and a function that
  * gives the exit code.
  */
 #ifndef CLI_CLI_H
@@ -19,6 +19,7 @@
 #include "biomatch/v1/audit.pb-c.h"
 #include "biomatch/v1/enrolment_service.pb-c.h"
 #include "biomatch/v1/matching_service.pb-c.h"
+#include "commands.gen.h"
 #include "net/wire/typed.h"
 
 /* Documented in biomatch(1): scripts rely on them. */
@@ -301,108 +302,8 @@ const char *text_id(const char *id, char out[TEXT_ID_LEN]);
 /* Prints the decrypted export of a subject as JSON. BM_EPROTO if it is not one. */
 int access_print(struct bytes packed) BM_MUST_CHECK;
 
-/* The commands. Each gives an exit code. */
-int run_verify(struct cli *cli);
-int run_compare(struct cli *cli);
-int run_verify_document(struct cli *cli);
-int run_identify(struct cli *cli);
-int run_analyse(struct cli *cli);
-int run_extract(struct cli *cli);
-int run_enrol(struct cli *cli);
+/* The folder of `enrol`. commands.gen.h declares the functions that commands.yaml names. */
 int run_import(struct cli *cli);
-int run_subject_image(struct cli *cli);
-int run_subject_approve(struct cli *cli);
-int run_subject_export(struct cli *cli);
-int run_subject_read(struct cli *cli);
-int run_subject_list(struct cli *cli);
-int run_subject_history(struct cli *cli);
-int run_duplicates(struct cli *cli);
-int run_calibrate(struct cli *cli);
-int run_subject_identify(struct cli *cli);
-int run_encounter_update(struct cli *cli);
-int run_encounter_status(struct cli *cli);
-int run_encounter_place(struct cli *cli);
-int run_encounter_template(struct cli *cli);
-int run_model_cut_over(struct cli *cli);
-int run_model_status(struct cli *cli);
-int run_policy_propose(struct cli *cli);
-int run_policy_rollback(struct cli *cli);
-int run_policy_approve(struct cli *cli);
-int run_policy_show(struct cli *cli);
-int run_policy_check(struct cli *cli);
-int run_policy_close(struct cli *cli);
-int run_policy_list(struct cli *cli);
-int run_sign_in(struct cli *cli);
-int run_sign_out(struct cli *cli);
-int run_cases_list(struct cli *cli);
-int run_cases_show(struct cli *cli);
-int run_cases_claim(struct cli *cli);
-int run_cases_decide(struct cli *cli);
-int run_cases_next(struct cli *cli);
-int run_cases_release(struct cli *cli);
-int run_cases_review(struct cli *cli);
-int run_cases_wait(struct cli *cli);
-int run_cases_referrals(struct cli *cli);
-int run_cases_lift(struct cli *cli);
-int run_cases_undo_camera(struct cli *cli);
-int run_cases_look_alikes(struct cli *cli);
-int run_expect(struct cli *cli);
-int run_expected(struct cli *cli);
-int run_walk(struct cli *cli);
-int run_door(struct cli *cli);
-int run_standby_prepare(struct cli *cli);
-int run_standby_promote(struct cli *cli);
-int run_outage_extend(struct cli *cli);
-int run_node_prepare(struct cli *cli);
-int run_node_retire(struct cli *cli);
-int run_outage_passes(struct cli *cli);
-int run_liveness_show(struct cli *cli);
-int run_liveness_accept(struct cli *cli);
-int run_renewals(struct cli *cli);
-int run_report(struct cli *cli);
-int run_reload(struct cli *cli);
-int run_backup(struct cli *cli);
-int run_gallery_create(struct cli *cli);
-int run_gallery_delete(struct cli *cli);
-int run_gallery_ids(struct cli *cli);
-int run_gallery_check(struct cli *cli);
-int run_gallery_list(struct cli *cli);
-int run_key_add(struct cli *cli);
-int run_key_wrap(struct cli *cli);
-int run_cert_estate(struct cli *cli);
-int run_cert_officers(struct cli *cli);
-int run_cert_sign(struct cli *cli);
-int run_cert_revoke(struct cli *cli);
-int run_cert_renew(struct cli *cli);
-int run_cert_fetch(struct cli *cli);
-int run_cert_list(struct cli *cli);
-int run_cert_ca(struct cli *cli);
-int run_cert_server(struct cli *cli);
-int run_cert_request(struct cli *cli);
-int run_cert_endpoint(struct cli *cli);
-int run_renew(struct cli *cli);
-int run_cert_key(struct cli *cli);
-int run_cert_audit(struct cli *cli);
-int run_audit_export(struct cli *cli);
-int run_audit_verify(struct cli *cli);
-int run_audit_show(struct cli *cli);
-int run_audit_prove(struct cli *cli);
-int run_audit_prune(struct cli *cli);
-int run_audit_query(struct cli *cli);
-int run_audit_archive(struct cli *cli);
-int run_audit_find(struct cli *cli);
-int run_audit_follow(struct cli *cli);
-int run_audit_replay(struct cli *cli);
-int run_csca_import(struct cli *cli);
-int run_init(struct cli *cli);
-int run_packs(struct cli *cli);
-int run_evaluate(struct cli *cli);
-int run_try(struct cli *cli);
-int run_doctor(struct cli *cli);
-int run_health(struct cli *cli);
-int run_estate(struct cli *cli);
-int run_top(struct cli *cli);
-int run_version(struct cli *cli);
 
 /* enrolment.c: what one file and a folder have in common. */
 struct enrolment {

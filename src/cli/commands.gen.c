@@ -2,25 +2,6 @@
 /* clang-format off */
 #include "command.h"
 
-extern const struct call subject_show;
-extern const struct call subject_merge;
-extern const struct call subject_delete;
-extern const struct call subject_delete_encounter;
-extern const struct call subject_hold;
-extern const struct call subject_release;
-extern const struct call subject_holds;
-extern const struct call encounter_move;
-extern const struct call retention_run;
-extern const struct call gallery_show;
-extern const struct call end_sign_in;
-extern const struct call liveness_withdraw;
-extern const struct call model_stage;
-extern const struct call model_roll_back;
-extern const struct call model_drop;
-extern const struct call audit_suspend;
-extern const struct call audit_resume;
-extern const struct call key_rotate;
-
 enum {
 	KEY_JSON = OPTION_FIRST_KEY,
 	KEY_PURPOSE,

@@ -1,5 +1,5 @@
-# The commands of biomatch. `make generated` writes commands.gen.c and biomatch(1) from this file. The shells'
-# completions ask the program.
+# The commands of biomatch. `make generated` writes commands.gen.c, commands.gen.h and biomatch(1) from this file. The
+# shells' completions ask the program.
 
 # By their long names. The type of the field in struct options (cli.h) says how a value is read: bool, char *,
 # struct list, int64_t for a time, unsigned or uint64_t for a number from 1 to `max`. `kind` names another reader.
