@@ -8,6 +8,7 @@ from text import Files, Row, SourceError, c_block, c_struct, c_text, c_texts, ch
 OPERATIONS = "src/policy/operations.yaml"
 PURPOSE = "src/policy/purpose.yaml"
 GALLERY = "src/policy/gallery.yaml"
+RULES = "src/cli/evaluate/rules.c"
 KINDS_WITH_TIMES = ("time", "attempts", "searches", "cases", "reference_ages")
 REPLAYS = ("nothing", "repeated", "tasks", "protections", "case", "listed")
 # Finds the operation of an entry that the daemon writes by itself.
@@ -98,7 +99,7 @@ def gallery_options() -> Row:
     options, of_purposes = load(GALLERY), load(PURPOSE)
     for key, option in options.items():
         if option.pop("of_purpose", False):
-            shared = {column: cell for column, cell in of_purposes[key].items() if column not in ("for", "required", "quiet", "implied")}
+            shared = {column: cell for column, cell in of_purposes[key].items() if column not in ("for", "required", "quiet", "implied", "evaluate")}
             options[key] = shared | option | {"field": "rules." + shared.get("field", key)}
     check(GALLERY, options, "words kind text", "field range choices unset share_of doubt grave")
     return options
@@ -172,10 +173,22 @@ def replay_rows(operations: Row) -> list[str]:
     return [c_struct({"operation": c_text(name), **rows[name]}) for name in sorted(rows)]
 
 
+def evaluated(options: Row, rules: str) -> Iterator[str]:
+    """The options that an evaluation copies. What rules.c writes by itself is compared with its strings."""
+    strings = " ".join(re.findall(r'"(?:\\.|[^"\\\n])*"', rules)).replace("\\n", " ")
+    for key, option in options.items():
+        if option["evaluate"] not in ("copied", "written", "left_out"):
+            raise SourceError(f"{PURPOSE}: evaluate of {key} must be copied, written or left_out")
+        is_named = bool(re.search(f'"{key}"|[ "]{key}: ', strings))
+        if option["evaluate"] != "copied" and is_named != (option["evaluate"] == "written"):
+            raise SourceError(f"{PURPOSE}: {key} has evaluate: {option['evaluate']}, but {RULES} {'writes' if is_named else 'does not write'} it")
+    yield from c_block("static const char *const rules_copied[] =", (c_text(key) for key, option in options.items() if option["evaluate"] == "copied"))
+
+
 def generate(files: Files) -> None:
     operations, options = load(OPERATIONS), load(PURPOSE)
     check(OPERATIONS, operations, "text replay", "traits one_node")
-    check(PURPOSE, options, "kind text", "words quiet field range choices default implied unset constants for required share_of doubt grave")
+    check(PURPOSE, options, "kind text evaluate", "words quiet field range choices default implied unset constants for required share_of doubt grave")
     files.put_c("src/policy/operations.gen.h", OPERATIONS,
                 c_block("enum policy_operation", ("POLICY_" + name.upper() for name in [*operations, "operations"])))
     files.put_c("src/policy/operations.gen.c", OPERATIONS,
@@ -188,6 +201,7 @@ def generate(files: Files) -> None:
                 ["", *(f"#define {name} {option['range'][1] if which == 'most' else option[which]}"
                        for option in options.values() for which, name in option.get("constants", {}).items())])
     files.put_c("src/policy/purpose.gen.c", PURPOSE, table(options, operations))
+    files.put_c("src/cli/evaluate/rules.gen.h", PURPOSE, evaluated(options, files[RULES]))
     files.put_between("config/policy.yaml", "# The options of a purpose:", "# The options of a gallery:", comments(options, operations))
     of_galleries = gallery_options()
     files.put_c("src/policy/gallery.gen.c", GALLERY, gallery_table(of_galleries, operations))

@@ -2,6 +2,7 @@
 
 #include "base/memstream.h"
 #include "cli/launch/launch.h"
+#include "rules.gen.h"
 
 #define RULES_MAX_FMR 0.1
 
@@ -86,9 +87,6 @@ static void rules_write_liveness(const struct rules *r, const struct camera *cam
 
 static void rules_write_play(const struct rules *r, enum rules_use use, size_t kind, unsigned slot)
 {
-	static const char *const copied[] = {"refer_fmr",      "max_frames",    "max_reference_age",
-					     "min_quality",    "poor_pictures", "one_face",
-					     "compare_cameras"};
 	const bool is_fresh =
 		(use == RULES_FIRST || use == RULES_COPY) && r->side->purpose->fresh_captures;
 	char name[RULES_NAME];
@@ -97,8 +95,8 @@ static void rules_write_play(const struct rules *r, enum rules_use use, size_t k
 		&(struct rules){r->out, r->side, r->is_full, use == RULES_HINT, is_fresh},
 		rules_name_play(use, kind, slot, name), slot, use >= RULES_FINAL);
 	fprintf(r->out, "  target_fmr: %.15g\n", r->side->purpose->target_fmr);
-	for (size_t i = 0; i < sizeof(copied) / sizeof(copied[0]); i++)
-		rules_copy(r, copied[i]);
+	for (size_t i = 0; i < sizeof(rules_copied) / sizeof(rules_copied[0]); i++)
+		rules_copy(r, rules_copied[i]);
 	rules_copy(r, r->side->verifies ? "frames" : "portrait");
 	if (use == RULES_COPY)
 		fputs("  min_age: 1\n", r->out);
