@@ -6,8 +6,9 @@
 
 WIRE_JSON_SERVICES(METHODS_DECLARE)
 
-static const ProtobufCServiceDescriptor *const methods_services[] = {WIRE_JSON_SERVICES(METHODS_ROW)
-									     NULL};
+static const ProtobufCServiceDescriptor *const methods_services[] = {
+	WIRE_JSON_SERVICES(METHODS_ROW) NULL,
+};
 
 const ProtobufCMethodDescriptor *protojson_find_method(const char *path)
 {
