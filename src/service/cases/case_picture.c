@@ -96,7 +96,7 @@ static int case_picture_of_call(struct service_call *call, struct db_txn *txn,
 
 static int case_picture_read(struct service_call *call, struct outcome *outcome)
 {
-	const Biomatch__V1__GetCasePictureRequest *request = CALL_REQUEST(call, GetCasePicture);
+	Biomatch__V1__GetCasePictureRequest *request = CALL_REQUEST(call, GetCasePicture);
 	Biomatch__V1__GetCasePictureResponse *out =
 		call_message(call, &biomatch__v1__get_case_picture_response__descriptor);
 	Biomatch__V1__Case *found;
@@ -107,8 +107,10 @@ static int case_picture_read(struct service_call *call, struct outcome *outcome)
 	if (error)
 		return error;
 	error = case_find(call, &txn, &found);
-	if (!error && request->picture != PICTURE(ON_FILE))
-		error = case_picture_of_call(call, &txn, found, &picture, &out->taken_at);
+	if (!error)
+		error = request->picture == PICTURE(ON_FILE)
+				? case_respell(call, &txn, found, &request->subject_id)
+				: case_picture_of_call(call, &txn, found, &picture, &out->taken_at);
 	db_abort(&txn);
 	if (error)
 		return error;

@@ -3,7 +3,7 @@
  *
  * Page: docs/officers.md#set-up-cases
  * Tests: e2e/cases_test e2e/retakes_test e2e/verdicts_test e2e/officers_test e2e/lookalikes_test
- * e2e/counters_test e2e/pair_cases_test
+ * e2e/counters_test e2e/pair_cases_test loopback/ids_test
  */
 #include <stdlib.h>
 

@@ -7,6 +7,7 @@
 #include "holder.h"
 #include "offer.h"
 #include "on_file.h"
+#include "service/core/ids.h"
 #include "service/core/officer.h"
 #include "service/core/times.h"
 #include "service/enrolment/admission/pending.h"
@@ -69,6 +70,16 @@ int case_find(struct service_call *call, struct db_txn *txn, Biomatch__V1__Case 
 		error = call_allow_subject(call, call->request.purpose, (*out)->gallery,
 					   (*out)->subject_id);
 	return error ? error : case_examine(call, txn, *out);
+}
+
+int case_respell(struct service_call *call, struct db_txn *txn, const Biomatch__V1__Case *message,
+		 char **id)
+{
+	/* The case may name an older spelling that is no longer enrolled. */
+	if (!strcmp(*id, message->subject_id) ||
+	    case_lists(message->candidates, message->n_candidates, *id))
+		return 0;
+	return ids_respell(call, txn, message->gallery, id);
 }
 
 int case_find_first(struct service_call *call, struct outcome *outcome)

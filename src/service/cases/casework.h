@@ -11,6 +11,9 @@ int case_prepare_list(struct service_call *call, size_t token_len);
 /* Reads the call's case. The purpose must allow the case's gallery, which only the store knows. */
 int case_find(struct service_call *call, struct db_txn *txn,
 	      Biomatch__V1__Case **out) BM_MUST_CHECK;
+/* Replaces an id of the request that the case does not name by the id that it means (ids.h). */
+int case_respell(struct service_call *call, struct db_txn *txn, const Biomatch__V1__Case *message,
+		 char **id) BM_MUST_CHECK;
 /* The read stage of a write: case_find, for its refusals. */
 int case_find_first(struct service_call *call, struct outcome *outcome);
 /* Reads the case again in the writer's transaction, which shows who was first. */

@@ -9,6 +9,7 @@
 
 #include "base/clock.h"
 #include "opening.h"
+#include "service/core/ids.h"
 #include "service/core/times.h"
 #include "service/enrolment/admission/further.h"
 #include "service/matching/decide/search.h"
@@ -304,6 +305,26 @@ static bool pair_cases_is_id(const char *text)
 	return *text && strlen(text) <= GALLERY_SUBJECT_MAX;
 }
 
+static int rank_duplicates_respell(struct service_call *call,
+				   const Biomatch__V1__RankDuplicatesRequest *request)
+{
+	struct db_txn txn;
+	int error = db_begin_read(call->service->options.db, &txn);
+
+	if (error)
+		return error;
+	for (size_t i = 0; !error && i < request->n_pairs; i++) {
+		Biomatch__V1__DuplicatePair *pair = request->pairs[i];
+
+		error = ids_respell(call, &txn, request->gallery, &pair->subject_id);
+		if (!error && pair->duplicate)
+			error = ids_respell(call, &txn, request->gallery,
+					    &pair->duplicate->subject_id);
+	}
+	db_abort(&txn);
+	return error;
+}
+
 static int rank_duplicates_prepare(struct service_call *call)
 {
 	const Biomatch__V1__RankDuplicatesRequest *request = CALL_REQUEST(call, RankDuplicates);
@@ -315,7 +336,7 @@ static int rank_duplicates_prepare(struct service_call *call)
 				   "at most %d; rank more in several calls", PAIR_CASES_MAX);
 	if (!error)
 		error = call_allow(call, request->purpose, request->gallery)
-				?: pair_cases_prepare(call, request->n_pairs);
+				?: pair_cases_prepare(call, request->n_pairs) ?: rank_duplicates_respell(call, request);
 	for (uint32_t i = 0; !error && i < request->n_pairs; i++) {
 		const Biomatch__V1__DuplicatePair *pair = request->pairs[i];
 

@@ -55,6 +55,9 @@ static int verdict_read(struct service_call *call, struct outcome *outcome)
 	if (error)
 		return error;
 	error = case_find(call, &txn, &message);
+	for (size_t i = 0; !error && i < verdict->request.n_candidates; i++)
+		error = case_respell(call, &txn, message,
+				     &verdict->request.candidates[i]->subject_id);
 	call->uses_stored_faces = !error && verdict_may_allow(call, message);
 	if (call->uses_stored_faces && effects_has_write(message))
 		error = pending_load(call, &txn, message, &verdict->pending);

@@ -289,6 +289,21 @@ int ids_conclude(struct service_call *call)
 	return call->error.code;
 }
 
+int ids_respell(struct service_call *call, struct db_txn *txn, const char *gallery, char **id)
+{
+	struct ids_place place;
+	const char *meant = NULL;
+	int error;
+
+	/* The RPC refuses what is empty or too long. */
+	if (!**id || strlen(*id) > GALLERY_SUBJECT_MAX)
+		return 0;
+	error = ids_open_place(call, txn, gallery, "", &place) ?: ids_resolve(&place, *id, &meant);
+	if (!error && meant)
+		*id = (char *)(uintptr_t)meant;
+	return error;
+}
+
 static int ids_check_in(const struct ids_place *place, const char *field, const char *subject)
 {
 	struct service_call *call = place->call;
