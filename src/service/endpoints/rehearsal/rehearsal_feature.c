@@ -3,7 +3,7 @@
  * Then the call leaves its route: it gets its entry in the audit log, waits, and is answered.
  *
  * Page: docs/decisions.md#rehearsal
- * Tests: e2e/rehearsal_test
+ * Tests: loopback/carried_test e2e/rehearsal_test
  */
 #include "base/clock.h"
 #include "script.h"

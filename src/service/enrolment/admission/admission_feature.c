@@ -2,7 +2,7 @@
  * Admission: the one way by which a face reaches a subject.
  *
  * Page: docs/decisions.md#admission
- * Tests: e2e/admission_test e2e/findings_test e2e/remains_test
+ * Tests: loopback/carried_test e2e/admission_test e2e/findings_test e2e/remains_test
  */
 #include "matched.h"
 #include "service/core/feature.h"
