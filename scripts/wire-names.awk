@@ -58,8 +58,10 @@ function define_service(i, method, is_former) {
 	}
 	n_methods = 0
 	# Reflection has only a stream, which JSON cannot carry.
-	if (full !~ /^grpc\.reflection\./)
-		services = services " X(" descriptor ")"
+	if (full !~ /^grpc\.reflection\./) {
+		print "extern const ProtobufCServiceDescriptor " descriptor ";"
+		services = services ", &" descriptor
+	}
 }
 
 # A method may use the messages of a file that is read later.
@@ -69,6 +71,6 @@ END {
 		define("WIRE_REQUEST_" row[1], name_of[row[2]])
 		define("WIRE_RESPONSE_" row[1], name_of[row[3]])
 	}
-	define("WIRE_JSON_SERVICES(X)", substr(services, 2))
+	define("WIRE_JSON_SERVICES", substr(services, 3))
 	exit failed || !n_rpcs
 }

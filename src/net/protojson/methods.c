@@ -1,14 +1,7 @@
 #include "net/wire/typed.h"
 #include "protojson.h"
 
-#define METHODS_DECLARE(descriptor) extern const ProtobufCServiceDescriptor descriptor;
-#define METHODS_ROW(descriptor)     &(descriptor),
-
-WIRE_JSON_SERVICES(METHODS_DECLARE)
-
-static const ProtobufCServiceDescriptor *const methods_services[] = {
-	WIRE_JSON_SERVICES(METHODS_ROW) NULL,
-};
+static const ProtobufCServiceDescriptor *const methods_services[] = {WIRE_JSON_SERVICES, NULL};
 
 const ProtobufCMethodDescriptor *protojson_find_method(const char *path)
 {

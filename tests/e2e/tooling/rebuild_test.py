@@ -34,7 +34,8 @@ class RebuildTest(unittest.TestCase):
         self.dir = tempfile.mkdtemp(prefix="biomatch-rebuild-")
         self.addCleanup(shutil.rmtree, self.dir)
         done = run("bash", "-c", 'cp -r --parents Makefile VERSION deps.mk .clang-tidy .cppcheck proto include scripts/version '
-                   'scripts/wire-names.awk tests/lint/patterns tests/lint/older.txt $(git ls-files "*/*.mk") "$0" && mkdir -p "$0/src/base"', self.dir, cwd=ROOT)
+                   'scripts/wire-names.awk tests/lint/patterns tests/lint/older.txt '
+                   '$(git ls-files "*/*.mk") "$0" && mkdir -p "$0/src/base"', self.dir, cwd=ROOT)
         self.assertEqual(done.returncode, 0, done.stderr)
         self.append("src/base/own.h", "int own(void);\n")
         for name, header in INCLUDES.items():
