@@ -57,7 +57,7 @@ static void enrol_as(struct loopback *l, const char *subject, const float *embed
 	Biomatch__V1__CreateGalleryRequest create = BIOMATCH__V1__CREATE_GALLERY_REQUEST__INIT;
 	Biomatch__V1__EnrolRequest request = BIOMATCH__V1__ENROL_REQUEST__INIT;
 	struct forged f;
-	struct exchange x;
+	struct exchange x = {0};
 
 	create.purpose = (char *)"office";
 	create.request_id = create.name = (char *)"people";

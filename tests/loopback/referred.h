@@ -39,7 +39,7 @@ static ProtobufCMessage *referred_call(struct loopback *l, const char *path,
 				       const ProtobufCMessage *request,
 				       const ProtobufCMessageDescriptor *type)
 {
-	struct exchange x;
+	struct exchange x = {0};
 	ProtobufCMessage *reply = exchange_call(l, &x, path, LOOPBACK_ADMIN, request, type);
 
 	if (reply)
