@@ -285,7 +285,7 @@ class ColumnsTest(unittest.TestCase):
         sources = glob.glob(ROOT + "/src/service/**/*.c", recursive=True)
         self.assertTrue(sources)
         for path in sources:
-            found |= set(re.findall(r'\.path = "[^"]*/(\w+)",[^}]*\.operation = POLICY_(?:ENROL|UPDATE),', read(path).decode()))
+            found |= set(re.findall(r'RPC_OF\(\w+, (\w+)\),[^}]*\.operation = POLICY_(?:ENROL|UPDATE),', read(path).decode()))
         # An import asks these before it enrols. They store no face.
         for rpc in "FindErasures", "PlanImport", "ExamineFile", "CompareFiles":
             found.remove(rpc)

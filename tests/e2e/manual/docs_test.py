@@ -126,7 +126,7 @@ class LinksTest(unittest.TestCase):
         sources = "".join(text_of(path) for path in glob.glob(ROOT + "/src/service/**/*.c", recursive=True))
         self.assertGreater(len(lines), 4)
         for method, line in lines:
-            rpc = re.search(r"^const struct rpc \w+ = \{[^}]*/%s\",[^}]*\}" % method, sources, re.M).group(0)
+            rpc = re.search(r"^const struct rpc \w+ = \{\s*RPC_OF\(\w+, %s\),[^}]*\}" % method, sources, re.M).group(0)
             stages = [re.search(r"\.%s = (\w+)" % stage, rpc) for stage in STAGES]
             route = ["audit" if stage.group(1) == "true" else stage.group(1) for stage in stages if stage]
             with self.subTest(method=method):
