@@ -239,10 +239,10 @@ static struct folder_answer upload_run(struct upload *u, const ProtobufCMessage 
 	struct folder_answer a = {0};
 
 	arena_reset(&u->w->arena);
-	a.error = biomatch_client_stream(
-		u->w->client,
-		WIRE_CALL(EnrolmentService, BulkEnrol, WIRE_AS(BulkEnrolRequest, first)), &stream,
-		&u->w->arena, &a.status);
+	/* The requests are EnrolRequests, whose bytes are those of a BulkEnrolRequest. */
+	a.error =
+		biomatch_client_stream(u->w->client, WIRE_PATH(EnrolmentService, BulkEnrol), first,
+				       WIRE_RESPONSE(BulkEnrol), &stream, &u->w->arena, &a.status);
 	return a;
 }
 
