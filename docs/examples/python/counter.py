@@ -21,7 +21,8 @@ class Backlog:
     """One encrypted file for each request. Its name has the time of capture, and nothing about the person."""
 
     def __init__(self, folder: str, key: str) -> None:
-        self.folder, self.cipher = Path(folder), Fernet(Path(key).read_bytes().strip())
+        # openssl writes + and /, and Fernet reads only their URL-safe forms.
+        self.folder, self.cipher = Path(folder), Fernet(Path(key).read_bytes().strip().translate(bytes.maketrans(b"+/", b"-_")))
         self.folder.mkdir(mode=0o700, exist_ok=True)
 
     def keep(self, request: EnrolRequest) -> None:

@@ -1,6 +1,7 @@
 #!build/venv/bin/python3 -B
 # Needs: postgres
 # Build: release
+# Workers: real
 """A node without its shared log, and a standby without its leader (docs/machines.md#an-outage)."""
 from __future__ import annotations
 
@@ -291,8 +292,7 @@ class Standby(CutOff):
             return run(sys.executable, "-B", ROOT + "/docs/examples/python/counter.py", "localhost:%d" % self.far.port, self.path("pki/ca.pem"),
                        self.path("pki/admin"), str(folder), str(key), *traveller, input=officer, env=os.environ | {"PYTHONPATH": ROOT + "/clients/python"})
         folder, key = Path(self.path("kept")), Path(self.path("kept.key"))
-        key.write_bytes(base64.b64encode(os.urandom(32)) + b"\n")
-        self.assertEqual(self.lane(), "MATCH")  # An idle worker's first picture may take longer than the example waits.
+        key.write_bytes(base64.b64encode(b"\xfb\xff" + os.urandom(30)) + b"\n")
         self.cut()
         for subject, person, officer, status in ("first-visitor", "ada", "", 0), ("refused", "iris", "n", 3), ("admitted", "iris", "y", 3):
             done = counter("arrival", "people", subject, "1990-05-17", PEOPLE + "/ada/02.jpg", "%s/%s/01.jpg" % (PEOPLE, person), officer=officer)
