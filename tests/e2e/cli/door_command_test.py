@@ -1,4 +1,5 @@
 #!build/venv/bin/python3 -B
+# Workers: real
 """`biomatch door` while its camera, its service and its command fail. doors_test.py follows the manual."""
 import contextlib
 import glob

@@ -1,6 +1,7 @@
 #!build/venv/bin/python3 -B
 # Needs: ffmpeg
 # Build: release
+# Workers: real
 """`biomatch walk` between cameras, the real ffmpeg and a daemon."""
 import base64
 import contextlib

@@ -280,7 +280,7 @@ class Answers(Contract):
         self.cert("endpoint", self.path("pki/ca"), self.path("pki/elsewhere"), "biomatch://other/hall/lane/1")
         # Signed by the same CA, for something else altogether.
         self.write("pki/extensions", "subjectAltName=DNS:lane.example\nextendedKeyUsage=clientAuth\n")
-        for command in ("req -new -newkey ed25519 -nodes -subj /CN=odd -keyout pki/odd.key -out pki/odd.csr",
+        for command in ("req -new -newkey ec -pkeyopt group:P-256 -nodes -subj /CN=odd -keyout pki/odd.key -out pki/odd.csr",
                         "x509 -req -in pki/odd.csr -CA pki/ca.pem -CAkey pki/ca.key -days 1 -extfile pki/extensions "
                         "-out pki/odd.pem"):
             done = run("openssl", *command.split(), cwd=self.dir)

@@ -1,5 +1,6 @@
 #!build/venv/bin/python3 -B
 # Build: release
+# Workers: real
 """A gate of Walk opens only for the person who stands before it, and for everybody who is known there."""
 import json
 import os

@@ -1,5 +1,6 @@
 #!build/venv/bin/python3 -B
 # Build: release
+# Workers: real
 """In a lane, work follows the open questions: distant people who have an answer are not read, and no gate opens for an unread face."""
 import os
 import time

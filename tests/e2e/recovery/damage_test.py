@@ -90,7 +90,7 @@ class Damage(Served):
 
     def open_case_and_list(self):
         """Returns the case if the daemon has stopped before either ends."""
-        Client(self, self.daemon.port, "lane").extract(self.ada[0])  # After a restart, the idle worker first loads its networks.
+        Client(self, self.daemon.port, "lane").load_networks()
         end = int(time.time()) + 6
         case = self.desk.duplicate("again", self.ada[0])
         self.desk("Lane.Expect", name="flight", subject_ids=["first"], until={"seconds": end})

@@ -248,7 +248,7 @@ def in_memory(process, *secrets):
                 data = os.pread(memory.fileno(), int(high, 16) - int(low, 16), int(low, 16))
                 if any(secret in data for secret in secrets):
                     return True
-    return bool(wanted)
+    return False
 
 
 def own_port(case):

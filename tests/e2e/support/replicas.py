@@ -73,9 +73,9 @@ class Replicated(Served):
         self.ada_templates, self.others = probes[:2], probes[2:]
 
     def load_networks(self, *sites):
-        """An idle worker's first picture may take longer than the examples wait."""
+        """The start of a worker may take longer than the examples wait."""
         for site in sites:
-            site.lane.extract(self.ada[0])
+            site.lane.load_networks()
 
 
 class Pair(Replicated):

@@ -166,6 +166,10 @@ class Client:
         return self.call(ANALYSIS + "Extract", analysis.ExtractRequest(
             purpose="gate", image=common.Image(data=data)), analysis.ExtractResponse).template
 
+    def load_networks(self):
+        """Starts the real worker behind a replaying one, by a picture that nobody has sent. Under load, that may take seconds."""
+        self.extract(read(PEOPLE + "/ada/01.jpg") + os.urandom(8).hex().encode() + b".")
+
 
 class Served(Place):
     """A case with a running daemon, two endpoints and the sample photographs."""
