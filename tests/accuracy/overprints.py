@@ -11,7 +11,7 @@ import tempfile
 from typing import Any, Callable
 
 import numpy as np
-from PIL import Image, ImageDraw
+from PIL import Image, ImageDraw, ImageFont
 
 from held_out import is_learnt
 
@@ -24,7 +24,7 @@ RADIUS, ANGLE = np.hypot(X, Y), np.arctan2(Y, X)
 
 def text(words: str, width: int, height: int, down: int = 0, turn: int = 0) -> Any:
     small, mask = Image.new("L", (400, 400)), Image.new("L", (SIDE, SIDE))
-    ImageDraw.Draw(small).text((2, 2), words, 255)
+    ImageDraw.Draw(small).text((2, 2), words, 255, ImageFont.load_default_imagefont())
     mask.paste(small.crop(small.getbbox()).resize((width, height), Image.BICUBIC), ((SIDE - width) // 2, (SIDE - height) // 2 + down))
     return np.asarray(mask.rotate(turn, Image.BICUBIC)) / 255
 

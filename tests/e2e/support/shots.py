@@ -5,7 +5,7 @@ import math
 import subprocess
 
 import numpy
-from PIL import Image, ImageDraw, ImageFilter, ImageOps
+from PIL import Image, ImageDraw, ImageFilter, ImageFont, ImageOps
 
 SEEDS = itertools.count()
 
@@ -39,7 +39,7 @@ def stamped(data):
 def clocked(data, seconds):
     """As from a camera that hangs, and prints a running clock into a corner."""
     image = decoded(data)
-    ImageDraw.Draw(image).text((4, 4), "13:45:%02d" % seconds, fill="black")
+    ImageDraw.Draw(image).text((4, 4), "13:45:%02d" % seconds, "black", ImageFont.load_default_imagefont())
     return encoded(image)
 
 
