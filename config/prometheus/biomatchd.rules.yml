@@ -401,7 +401,7 @@ groups:
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: "A new policy or certificate was refused and the old one is in use."
+          summary: "A new policy or certificate was refused and the old one is in use. Correct it, or run biomatch reload --confirm."
           runbook: /usr/share/doc/biomatchd/runbook.md#biomatchreloadrefused
 
       - alert: BiomatchPolicyDoubtful

@@ -20,9 +20,11 @@
 #define RELOAD_UNCONFIRMED                                                                         \
 	"the file is doubtful, so none of it is in force; correct it, or run biomatch reload "     \
 	"--confirm if you mean it"
+#define RELOAD_TWO_PERSONS                                                                         \
+	"two persons decide about the policy (policy.activation); use biomatch policy propose"
 
 struct candidate {
-	const struct reload *reload; /* NULL if the daemon has noticed a changed file by itself */
+	const struct reload *reload; /* NULL if a tick has noticed changed certificates or lists */
 	struct keys *keys;
 	struct conf *conf;
 	struct candidate_policy {
@@ -30,6 +32,7 @@ struct candidate {
 		struct policy_review review;
 		uint64_t stamp;
 		uint64_t stands_in_for; /* the number of a version that two persons have approved */
+		bool is_accepted;       /* by --accept-policy */
 		bool is_ignored;        /* two persons decide, so the file is only reviewed */
 	} policy;
 	struct candidate_certificates {

@@ -124,17 +124,6 @@ static int daemon_check_leader(const struct conf *conf, char message[DAEMON_MESS
 	return 0;
 }
 
-/* Of two packs the store says which is in use: until then one that supports the policy will do. */
-static int daemon_open_policy(struct daemon *d, char message[DAEMON_MESSAGE_LEN])
-{
-	const char *file = d->conf->policy.file;
-	char other[DAEMON_MESSAGE_LEN];
-	int error = policy_open(file, d->pack, &d->policy, message);
-
-	return error == BM_ECONF && d->staged ? policy_open(file, d->staged, &d->policy, other)
-					      : error;
-}
-
 /* What is read and never written, as --check-config reads it too. */
 static int daemon_open_inputs(struct daemon *d, bool verify_pack, char message[DAEMON_MESSAGE_LEN])
 {
@@ -156,9 +145,11 @@ static int daemon_open_inputs(struct daemon *d, bool verify_pack, char message[D
 		log_warning("pack_without_gate", "pack=%s reason=%s", d->pack->model,
 			    "strangers may match whose pictures share a fault; make a gate with "
 			    "biomatch calibrate --gate");
-	d->policy_file = stamp_of_path(conf->policy.file);
+	/* A check reports a faulty file, even if a start would go on with the former policy. */
 	if (!error)
-		error = daemon_open_policy(d, message);
+		error = verify_pack ? daemon_open_policy(conf->policy.file, d->pack, d->staged,
+							 &d->policy, message)
+				    : daemon_read_policies(d, message);
 	if (!error)
 		error = daemon_open_trust(d, message);
 	if (!error)
@@ -249,6 +240,8 @@ static int daemon_open_store(struct daemon *d, char message[DAEMON_MESSAGE_LEN])
 		gallery_store_set_staged(d->store, d->staged);
 		gallery_store_set_shared(d->store, !strcmp(conf->store.log, "postgresql"));
 	}
+	if (!error)
+		daemon_choose_policy(d);
 	if (!error && d->staged)
 		daemon_judge_policy(d);
 	if (!error)
@@ -354,9 +347,13 @@ static int daemon_open_service(struct daemon *d, char message[DAEMON_MESSAGE_LEN
 	d->policy = NULL;
 	d->trust = NULL;
 	daemon_log_losses(d);
+	if (d->reviews_policy)
+		return daemon_review_start(d, options.policy, message);
 	error = options.two_persons ? daemon_load_policy(d, message) : 0;
-	if (!error)
+	if (!error) {
 		daemon_log_doubts(d);
+		daemon_watch_acceptance(d);
+	}
 	return error;
 }
 
@@ -448,6 +445,7 @@ static int daemon_open_console(struct daemon *d, char message[DAEMON_MESSAGE_LEN
 		.officers = d->officers,
 		.metrics = d->metrics,
 		.started_ms = clock_wall_ms(),
+		.policy_refused = atomic_load(&d->ops.policy_refused),
 	};
 	error = trends_open(db_path(d->db), &d->ops.trends);
 	if (!error)
@@ -514,6 +512,9 @@ static void daemon_close_parts(struct daemon *d, uint32_t wait_ms)
 	crls_unref(d->crls);
 	if (d->policy)
 		policy_close(d->policy);
+	if (d->former_policy)
+		policy_close(d->former_policy);
+	free(d->kept.text);
 	if (d->pack)
 		pack_close(d->pack);
 	if (d->staged)
@@ -580,6 +581,7 @@ int daemon_open(const struct conf *conf, const char *listen, struct daemon **out
 		daemon_close_parts(d, 0);
 		return error;
 	}
+	daemon_save_policy(d);
 	log_notice("daemon_ready", "version=%s port=%u ops_port=%u model=%s kernel=%s workers=%u",
 		   bm_version, net_server_port(d->net), d->console ? console_port(d->console) : 0,
 		   service_pack(d->service)->model, score_kernel()->name, conf->face.workers);
@@ -627,6 +629,7 @@ bool daemon_tick(struct daemon *daemon)
 	service_tick(daemon->service);
 	writer_set_ready(daemon->writer, ops_is_ready(&daemon->ops));
 	daemon_watch_files(daemon);
+	daemon_save_policy(daemon);
 	daemon_answer_dry_run(daemon);
 	return daemon_watch_parts(daemon);
 }
@@ -760,7 +763,7 @@ static int daemon_check_first_pack(const struct daemon *d, char message[DAEMON_M
 int daemon_check(const struct conf *conf, char message[DAEMON_MESSAGE_LEN])
 {
 	struct daemon *d = daemon_new_daemon(conf);
-	char warning[256] = "";
+	char warning[256] = "", waits[DAEMON_MESSAGE_LEN] = "";
 	uint8_t serving[PACK_SHA256_LEN];
 	size_t doubts = 0;
 	int error;
@@ -774,7 +777,7 @@ int daemon_check(const struct conf *conf, char message[DAEMON_MESSAGE_LEN])
 		error = daemon_check_certificates(conf, warning, message);
 	if (!error) {
 		memcpy(serving, d->pack->digest, sizeof(serving));
-		error = offline_check_models(conf, d->policy, &doubts, serving, message);
+		error = offline_check_models(conf, d->policy, &doubts, waits, serving, message);
 	}
 	if (!error)
 		error = daemon_check_first_pack(d, message);
@@ -785,6 +788,8 @@ int daemon_check(const struct conf *conf, char message[DAEMON_MESSAGE_LEN])
 		daemon_judge_packs(d, message);
 	if (!error && *warning)
 		snprintf(message, DAEMON_MESSAGE_LEN, "%s", warning);
+	if (!error && *waits)
+		snprintf(message, DAEMON_MESSAGE_LEN, "%s", waits);
 	if (!error && !*message)
 		(void)!lockout_check_local(conf, d->policy, message);
 	if (!error && !*message && doubts)

@@ -49,15 +49,22 @@ static bool lockout_read_name(const struct conf *conf, const char *path, char ou
 	return is_read;
 }
 
+static bool lockout_read_local(const struct conf *conf, char path[PATH_MAX], char uri[CERTNAME_MAX])
+{
+	char ca[PATH_MAX];
+
+	snprintf(ca, sizeof(ca), "%s", conf->server.client_ca);
+	snprintf(path, PATH_MAX, "%.4000s/admin.pem", dirname(ca));
+	return lockout_read_name(conf, path, uri);
+}
+
 int lockout_check_local(const struct conf *conf, const struct policy *policy,
 			char message[DAEMON_MESSAGE_LEN])
 {
-	char ca[PATH_MAX], path[PATH_MAX], uri[CERTNAME_MAX], other[POLICY_URI_LEN];
+	char path[PATH_MAX], uri[CERTNAME_MAX], other[POLICY_URI_LEN];
 	bool has_other;
 
-	snprintf(ca, sizeof(ca), "%s", conf->server.client_ca);
-	snprintf(path, sizeof(path), "%.4000s/admin.pem", dirname(ca));
-	if (!lockout_read_name(conf, path, uri) || policy_lets(policy, uri, POLICY_ADMIN))
+	if (!lockout_read_local(conf, path, uri) || policy_lets(policy, uri, POLICY_ADMIN))
 		return 0;
 	has_other = policy_find_administrator(policy, other);
 	snprintf(message, DAEMON_MESSAGE_LEN,
@@ -66,6 +73,27 @@ int lockout_check_local(const struct conf *conf, const struct policy *policy,
 		 path, lockout_cause(policy, uri),
 		 has_other ? ", or replace that certificate with one for " : "",
 		 has_other ? other : "");
+	return BM_ECONF;
+}
+
+int lockout_check_unasked(const struct conf *conf, const struct policy *former,
+			  const struct policy *next, char message[DAEMON_MESSAGE_LEN])
+{
+	char path[PATH_MAX], uri[CERTNAME_MAX], any[POLICY_URI_LEN];
+
+	if (lockout_read_local(conf, path, uri) && policy_lets(former, uri, POLICY_ADMIN)) {
+		if (policy_lets(next, uri, POLICY_ADMIN))
+			return 0;
+		snprintf(message, DAEMON_MESSAGE_LEN,
+			 "it would lock out the administrator of %s: %s" LOCKOUT_STEP, path,
+			 lockout_cause(next, uri));
+		return BM_ECONF;
+	}
+	if (policy_find_administrator(next, any) || !policy_find_administrator(former, any))
+		return 0;
+	snprintf(message, DAEMON_MESSAGE_LEN,
+		 "it would lock out every administrator, such as %s: %s" LOCKOUT_STEP, any,
+		 lockout_cause(next, any));
 	return BM_ECONF;
 }
 

@@ -18,6 +18,13 @@ int lockout_check_sender(const struct policy *policy, const char *uri,
 /* Checks the administrator whom `biomatch init` has made, if admin.pem is beside the CA. */
 int lockout_check_local(const struct conf *conf, const struct policy *policy,
 			char message[DAEMON_MESSAGE_LEN]) BM_MUST_CHECK;
+/*
+ * Checks a change that no endpoint has asked for. It must not newly lock that administrator out,
+ * nor leave none at all.
+ */
+int lockout_check_unasked(const struct conf *conf, const struct policy *former,
+			  const struct policy *next,
+			  char message[DAEMON_MESSAGE_LEN]) BM_MUST_CHECK;
 /* Checks that the server's next certificate has every name of the one in use. */
 int lockout_check_names(X509 *in_use, X509 *next, char message[DAEMON_MESSAGE_LEN]) BM_MUST_CHECK;
 /*

@@ -48,6 +48,7 @@ struct arguments {
 	struct repeats repeats;
 	bool check, fsck, digest, salvage, mend, erase_damaged, log_init, log_seed, log_upgrade;
 	bool create, dry_run, check_upgrade, print_policy, resume_copy, log_backup;
+	bool accept_policy;
 	const char *copied, *to_copy;
 };
 
@@ -55,6 +56,7 @@ enum {
 	KEY_CHECK = 256,
 	KEY_CHECK_UPGRADE,
 	KEY_PRINT_POLICY,
+	KEY_ACCEPT_POLICY,
 	KEY_PORT_FILE,
 	KEY_FSCK,
 	KEY_DIGEST,
@@ -95,6 +97,10 @@ static const struct argp_option option_list[] = {
 	 "Check the files that are prepared for an upgrade to this version, then end", 0},
 	{"print-policy", KEY_PRINT_POLICY, NULL, 0,
 	 "Print the version of the policy that the store has in force, then end", 0},
+	{"accept-policy", KEY_ACCEPT_POLICY, NULL, 0,
+	 "Put policy.file in force without a certificate, even if it is doubtful or locks "
+	 "administrators out, then end",
+	 0},
 	{"fsck", KEY_FSCK, NULL, 0, "Check every record of the store, then end", 0},
 	{"digest", KEY_DIGEST, NULL, 0,
 	 "Let --fsck end with a digest of what the store holds, to compare it with another", 0},
@@ -201,6 +207,9 @@ static error_t main_parse_option(int key, char *value, struct argp_state *state)
 	case KEY_PRINT_POLICY:
 		a->print_policy = true;
 		return 0;
+	case KEY_ACCEPT_POLICY:
+		a->accept_policy = true;
+		return 0;
 	case KEY_CREATE:
 		a->create = true;
 		return 0;
@@ -303,7 +312,8 @@ static error_t main_parse_option(int key, char *value, struct argp_state *state)
 			 !!a->join.target + !!a->to_copy;
 		if (a->check + a->create + a->mend + a->fsck + a->log_init + a->log_seed +
 			    a->log_upgrade + a->check_upgrade + a->print_policy + !!a->day +
-			    !!a->copied + a->resume_copy + a->log_backup + sealed >
+			    !!a->copied + a->resume_copy + a->log_backup + a->accept_policy +
+			    sealed >
 		    1)
 			argp_error(state, "one thing at a time");
 		if (sealed != (a->key != NULL))
@@ -488,6 +498,8 @@ static int main_work_offline(const struct arguments *a, const struct conf *conf)
 		error = offline_create(conf, message);
 	else if (a->print_policy)
 		error = offline_print_policy(conf, message);
+	else if (a->accept_policy)
+		error = offline_accept_policy(conf, message);
 	else if (a->day)
 		error = timekeeper_confirm(conf->store.path, a->day, message);
 	else if (a->to_copy)
@@ -585,7 +597,7 @@ int main(int argc, char **argv)
 	log_set_level(conf->log.level);
 	choice_init(&choice, conf);
 	if (a.fsck || a.create || a.mend || a.key || a.log_init || a.log_seed || a.log_upgrade ||
-	    a.day || a.copied || a.resume_copy || a.log_backup || a.print_policy)
+	    a.day || a.copied || a.resume_copy || a.log_backup || a.print_policy || a.accept_policy)
 		status = main_prepare_offline(&a, &choice.conf);
 	else
 		status = a.check ? main_check(&a, &choice.conf) : main_run(&a, &choice);

@@ -35,11 +35,11 @@ int offline_judge_policy(struct gallery_store *store, const struct pack *pack,
 /*
  * The same, and BM_EMODEL where no pack can read a gallery of the store; 0 where there is no store
  * yet. Root becomes the store's owner for good, since it must not trust the files of another user.
- * Prints and counts the doubts about the policy. If there are a store and a staged pack, `serving`
- * gets the digest of the model in use.
+ * Prints and counts the doubts about the policy. If a start would refuse it, `waits` gets the
+ * reason. If there are a store and a staged pack, `serving` gets the digest of the model in use.
  */
 int offline_check_models(const struct conf *conf, const struct policy *policy, size_t *doubts,
-			 uint8_t serving[PACK_SHA256_LEN],
+			 char waits[DAEMON_MESSAGE_LEN], uint8_t serving[PACK_SHA256_LEN],
 			 char message[DAEMON_MESSAGE_LEN]) BM_MUST_CHECK;
 
 struct nightly_rules;

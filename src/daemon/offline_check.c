@@ -8,6 +8,7 @@
 
 #include "choice.h"
 #include "face/pack/pack.h"
+#include "kept_policy.h"
 #include "offline_store.h"
 #include "outgrown.h"
 #include "policy/review.h"
@@ -112,35 +113,63 @@ int offline_judge_policy(struct gallery_store *store, const struct pack *pack,
 	return error;
 }
 
-static int offline_print_doubts(struct gallery_store *store, const struct policy *policy, size_t *n)
+/*
+ * With a former policy, this is the review of a start, and `waits` gets its refusal. The doctor
+ * knows that line by its words.
+ */
+static int offline_print_review(struct gallery_store *store, const struct conf *conf,
+				const struct policy *former, const struct policy *policy, size_t *n,
+				char waits[DAEMON_MESSAGE_LEN])
 {
+	char why[DAEMON_MESSAGE_LEN];
 	struct policy_review review;
-	const int error = service_review_under(store, policy, NULL, &review);
+	const int error = service_review_under(store, policy, former, &review);
 
 	if (error)
 		return error;
+	if (former && !kept_policy_is_accepted(conf->store.path, policy) &&
+	    daemon_check_change(conf, &(struct reload){0}, former, policy, &review, why))
+		snprintf(waits, DAEMON_MESSAGE_LEN,
+			 "version %s of the policy stays in force: %.8000s", policy_version(former),
+			 why);
 	fputs(review.text, stdout);
 	free(review.text);
 	*n = review.doubts;
 	return 0;
 }
 
-static int offline_try_stored(struct offline_store *offline, const struct stored_policy *stored,
-			      const struct pack *pack, const struct policy *file)
+/* *out is NULL unless a policy with another text was in force. */
+static int offline_open_former(struct offline_store *offline, const struct conf *conf,
+			       const struct policy *file, struct policy **out)
 {
+	const int error = kept_policy_open(conf->store.path, offline->pack, offline->staged, out);
+
+	if (*out && !strcmp(policy_yaml(*out), policy_yaml(file))) {
+		policy_close(*out);
+		*out = NULL;
+	}
+	return offline_fail(offline, error, conf->store.path);
+}
+
+static int offline_try_stored(struct offline_store *offline, const struct stored_policy *stored,
+			      const struct pack *pack, const struct policy *former,
+			      const struct policy *file)
+{
+	const bool keeps = former && !strcmp(policy_version(former), stored->version);
 	struct policy *policy;
 	bool is_file;
-	const int error =
-		stored_policy_load(stored, file, pack, &policy, &is_file, offline->message);
+	const int error = stored_policy_load(stored, keeps ? former : file, pack, &policy, &is_file,
+					     offline->message);
 
 	if (error)
 		return error;
 	policy_close(policy);
 	if (is_file)
-		printf("policy: the start uses policy.file in place of number %" PRIu64
+		printf("policy: the start uses %s in place of number %" PRIu64
 		       ", version %s, whose options this release refuses; two persons have to "
 		       "approve it once all daemons are upgraded\n",
-		       stored->number, stored->version);
+		       keeps ? "the former text of policy.file" : "policy.file", stored->number,
+		       stored->version);
 	else
 		printf("policy: the start uses number %" PRIu64
 		       ", version %s, from the store, and not policy.file\n",
@@ -150,7 +179,7 @@ static int offline_try_stored(struct offline_store *offline, const struct stored
 
 /* Says which policy the start would use under two persons, or fails as the start would. */
 static int offline_check_stored(struct offline_store *offline, const struct conf *conf,
-				const struct policy *file)
+				const struct policy *former, const struct policy *file)
 {
 	const struct pack *pack = offline->pack;
 	uint8_t digest[PACK_SHA256_LEN];
@@ -167,15 +196,19 @@ static int offline_check_stored(struct offline_store *offline, const struct conf
 	}
 	error = offline_fail(offline, error, conf->store.path);
 	if (!error && stored.number)
-		error = offline_try_stored(offline, &stored, pack, file);
+		error = offline_try_stored(offline, &stored, pack, former, file);
 	arena_deinit(&arena);
 	return error;
 }
 
 int offline_check_models(const struct conf *conf, const struct policy *policy, size_t *doubts,
-			 uint8_t serving[PACK_SHA256_LEN], char message[DAEMON_MESSAGE_LEN])
+			 char waits[DAEMON_MESSAGE_LEN], uint8_t serving[PACK_SHA256_LEN],
+			 char message[DAEMON_MESSAGE_LEN])
 {
+	/* --check-upgrade names no program. The upgrade accepts a prepared file. */
+	const bool compares = !daemon_has_two_persons(conf) && conf->face.program;
 	struct offline_store offline = {.message = message};
+	struct policy *former = NULL;
 	char path[PATH_MAX];
 	bool there;
 	int error;
@@ -189,13 +222,18 @@ int offline_check_models(const struct conf *conf, const struct policy *policy, s
 		error = offline_open_store(&offline, conf, conf->store.path);
 	if (!error && there)
 		error = offline_find_unfit(&offline, conf->store.path);
+	if (!error && there)
+		error = offline_open_former(&offline, conf, policy, &former);
 	if (!error && there && daemon_has_two_persons(conf))
-		error = offline_check_stored(&offline, conf, policy);
+		error = offline_check_stored(&offline, conf, former, policy);
 	if (!error && there)
 		error = offline_fail(&offline, outgrown_print(policy, offline.pack, offline.store),
 				     conf->store.path);
 	if (!error)
-		error = offline_fail(&offline, offline_print_doubts(offline.store, policy, doubts),
+		error = offline_fail(&offline,
+				     offline_print_review(offline.store, conf,
+							  compares ? former : NULL, policy, doubts,
+							  waits),
 				     conf->policy.file);
 	if (!error && there && offline.staged) {
 		error = offline_read_serving(offline.store, serving)
@@ -204,6 +242,8 @@ int offline_check_models(const struct conf *conf, const struct policy *policy, s
 		if (error != BM_ECONF)
 			error = offline_fail(&offline, error, conf->store.path);
 	}
+	if (former)
+		policy_close(former);
 	offline_close_store(&offline);
 	return error;
 }

@@ -8,6 +8,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "candidate.h"
+#include "kept_policy.h"
 #include "offline_store.h"
 #include "service/stored_policy.h"
 #include "store/keys/keys.h"
@@ -72,5 +74,51 @@ int offline_print_policy(const struct conf *conf, char message[DAEMON_MESSAGE_LE
 	if (fputs(policy.text, stdout) == EOF || fflush(stdout))
 		error = offline_fail_file(&offline, BM_EIO, "standard output");
 	free(policy.text);
+	return error;
+}
+
+static int offline_refuse_one_person(const struct conf *conf, char message[DAEMON_MESSAGE_LEN])
+{
+	struct offline_policy stored = {0};
+	const int error =
+		daemon_has_two_persons(conf) ? offline_read_policy(conf, &stored, message) : 0;
+
+	free(stored.text);
+	if (error || !stored.number)
+		return error;
+	snprintf(message, DAEMON_MESSAGE_LEN, RELOAD_TWO_PERSONS);
+	return BM_ECONF;
+}
+
+int offline_accept_policy(const struct conf *conf, char message[DAEMON_MESSAGE_LEN])
+{
+	struct offline_store offline = {.message = message};
+	struct policy *policy = NULL, *former = NULL;
+	const char *dir = conf->store.path;
+	struct policy_review review = {0};
+	int error = offline_refuse_one_person(conf, message)
+			    ?: offline_open_inputs(&offline, conf)
+			       ?: daemon_open_policy(conf->policy.file, offline.pack, offline.staged,
+						     &policy, message);
+
+	if (error)
+		goto out;
+	error = kept_policy_open(dir, offline.pack, offline.staged, &former)
+			?: policy_review(policy, former, NULL, &review)
+			   ?: kept_policy_write(dir, KEPT_POLICY_ACCEPTED, policy_yaml(policy));
+	if (error)
+		error = offline_fail_file(&offline, error, dir);
+	else
+		printf("%sVersion %s is accepted. A running daemon loads it within a second, and "
+		       "any "
+		       "other at its start.\n",
+		       review.text, policy_version(policy));
+out:
+	free(review.text);
+	if (former)
+		policy_close(former);
+	if (policy)
+		policy_close(policy);
+	offline_close_store(&offline);
 	return error;
 }

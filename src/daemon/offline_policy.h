@@ -1,4 +1,4 @@
-/* The policy that a store holds under two_persons, read without the daemon. */
+/* Reads the policy that a store holds under two_persons, and accepts a file, without the daemon. */
 #ifndef DAEMON_OFFLINE_POLICY_H
 #define DAEMON_OFFLINE_POLICY_H
 
@@ -20,5 +20,7 @@ int offline_read_policy(const struct conf *conf, struct offline_policy *out,
 			char message[DAEMON_MESSAGE_LEN]) BM_MUST_CHECK;
 /* --print-policy. */
 int offline_print_policy(const struct conf *conf, char message[DAEMON_MESSAGE_LEN]) BM_MUST_CHECK;
+/* --accept-policy. */
+int offline_accept_policy(const struct conf *conf, char message[DAEMON_MESSAGE_LEN]) BM_MUST_CHECK;
 
 #endif

@@ -176,25 +176,33 @@ static void daemon_reload_parts(struct daemon *daemon, struct reload *reload)
 }
 
 /* Nobody waits for the result, and a refusal is in the log. */
-static void daemon_reload_part(struct daemon *daemon, enum reload_part part)
+static int daemon_reload_part(struct daemon *daemon, const struct reload *reload,
+			      enum reload_part part)
 {
-	struct candidate candidate = {0};
+	struct candidate candidate = {.reload = reload};
 	struct service_reloaded result = {0};
-	const int verdict = reload_parts[part].load(daemon, &candidate, &result);
+	int verdict = reload_parts[part].load(daemon, &candidate, &result);
 
-	(void)reload_parts[part].commit(daemon, &candidate, verdict, &result);
+	verdict = reload_parts[part].commit(daemon, &candidate, verdict, &result);
 	free(result.review);
 	candidate_deinit(&candidate);
+	return verdict;
+}
+
+int daemon_reload_policy(struct daemon *daemon, const struct reload *reload)
+{
+	return daemon_reload_part(daemon, reload, RELOAD_POLICY);
 }
 
 void daemon_watch_files(struct daemon *daemon)
 {
 	if (daemon_certificates_are_due(daemon)) {
 		daemon_read_changed_lists(daemon);
-		daemon_reload_part(daemon, RELOAD_CERTIFICATES);
+		(void)daemon_reload_part(daemon, NULL, RELOAD_CERTIFICATES);
 	}
 	if (daemon_documents_have_changed(daemon))
-		daemon_reload_part(daemon, RELOAD_DOCUMENTS);
+		(void)daemon_reload_part(daemon, NULL, RELOAD_DOCUMENTS);
+	daemon_watch_acceptance(daemon);
 	daemon_watch_configuration(daemon);
 }
 

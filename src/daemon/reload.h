@@ -29,6 +29,7 @@ struct reload {
 	size_t n_senders;
 	bool confirms; /* it accepts what is doubtful */
 	bool is_dry_run;
+	bool is_start; /* no version of two persons is in force yet, so the file decides */
 	struct service_reloaded parts[SERVICE_RELOADED_MAX];
 	size_t n;
 };
@@ -37,8 +38,15 @@ struct daemon {
 	const struct conf *conf;
 	struct keys *keys;
 	struct pack *pack;
-	struct pack *staged;         /* of a second model; NULL for none */
-	struct policy *policy;       /* until it is the service's */
+	struct pack *staged;          /* of a second model; NULL for none */
+	struct policy *policy;        /* until it is the service's */
+	struct policy *former_policy; /* in force before the start; NULL if it is unknown */
+	bool reviews_policy;          /* the service opens with that one, since the file differs */
+	struct {
+		char *text;        /* that is on disk (kept_policy.h); NULL if it is unknown */
+		bool has_failed;   /* the last attempt to write it */
+		uint64_t accepted; /* stamp of the acceptance that was last looked at */
+	} kept;
 	struct passive_trust *trust; /* until it is the service's; NULL for none */
 	struct db *db;
 	struct gallery_store *store;
@@ -94,6 +102,9 @@ bool daemon_reload_is_asked(struct daemon *daemon);
 /* Makes the dry run for which a call waits, if there is one. */
 void daemon_answer_dry_run(struct daemon *daemon);
 
+/* Reloads the policy alone, and returns the verdict. A refusal is in the log. */
+int daemon_reload_policy(struct daemon *daemon, const struct reload *reload) BM_MUST_CHECK;
+
 /* Frees the parts. */
 void daemon_forget_reload(struct reload *reload);
 
@@ -108,6 +119,31 @@ void daemon_watch_files(struct daemon *daemon);
 bool daemon_has_two_persons(const struct conf *conf);
 /* Logs the doubts of the policy in force, with which the daemon serves all the same. */
 void daemon_log_doubts(struct daemon *daemon);
+/*
+ * Returns BM_ECONF if a change needs a confirmation that this reload lacks. `former` is needed only
+ * if the reload has no sender.
+ */
+struct policy_review;
+int daemon_check_change(const struct conf *conf, const struct reload *reload,
+			const struct policy *former, const struct policy *next,
+			const struct policy_review *review,
+			char message[DAEMON_MESSAGE_LEN]) BM_MUST_CHECK;
+/* Keeps the policy in use for the next start, unless it is on disk already. */
+void daemon_save_policy(struct daemon *daemon);
+/* Reloads the policy if --accept-policy has run since the last call. */
+void daemon_watch_acceptance(struct daemon *daemon);
+
+/* start_policy.c, in the order of a start */
+/* The store says which of two packs is in use. Until then, either may support the policy. */
+int daemon_open_policy(const char *file, const struct pack *pack, const struct pack *staged,
+		       struct policy **out, char message[DAEMON_MESSAGE_LEN]) BM_MUST_CHECK;
+/* Loads the file and the former policy. One of the two is enough. */
+int daemon_read_policies(struct daemon *daemon, char message[DAEMON_MESSAGE_LEN]) BM_MUST_CHECK;
+/* Once the store is open: sets daemon->policy to the one with which the service opens. */
+void daemon_choose_policy(struct daemon *daemon);
+/* If daemon->reviews_policy is set: reloads the file, once the service has opened with `begun`. */
+int daemon_review_start(struct daemon *daemon, const struct policy *begun,
+			char message[DAEMON_MESSAGE_LEN]) BM_MUST_CHECK;
 
 /* reload_certificates.c */
 /* Puts the files' good lists in force, whatever is wrong with other files or with the key. */

@@ -34,6 +34,9 @@ int stored_policy_load(const struct stored_policy *stored, const struct policy *
 		       const struct pack *pack, struct policy **out, bool *is_file,
 		       char message[POLICY_MESSAGE_LEN]) BM_MUST_CHECK;
 
+/* Copies the text of the policy in use, which the caller frees. *out is NULL if it is `known`. */
+int service_copy_policy(struct service *service, const char *known, char **out) BM_MUST_CHECK;
+
 /* Returns whether a version has come into force for which no file stands in yet, and one must. */
 bool service_wants_policy_file(struct service *service);
 /* Checks that the file may stand in for that version, and returns the version's number. */

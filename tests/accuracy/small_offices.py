@@ -142,7 +142,7 @@ class Measure(Doorway):
     def with_and_without(self) -> Iterator[str]:
         for title, text in ("as shipped", doors_policy()), ("without a floor", doors_policy(search_fmr=NO_FLOOR)):
             self.daemon.stop()
-            self.write("policy.yaml", text)
+            self.accept_policy(text)
             self.open_service()
             yield title
 

@@ -143,7 +143,7 @@ class Strangers(Doorway):
             self.enrol(who)
         for title, policy in ("as shipped", doors_policy()), ("without a limit of searches", doors_policy(searches={"limit": 1000, "window": "1s"})):
             self.daemon.stop()
-            self.write("policy.yaml", policy)
+            self.accept_policy(policy)
             self.open_service()
             wait_for(lambda: self.prepare("Verify", subject_id=filmed[0].name, probe=filmed[0].reference).basis.sample_id, "the gallery's sample")
             self.play("webcam, " + title, filmed, show_frames, show_frames_again)

@@ -832,7 +832,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, instance: "a:8444", job: biomatchd, what: certificates}
             exp_annotations:
-              summary: A new policy or certificate was refused and the old one is in use.
+              summary: A new policy or certificate was refused and the old one is in use. Correct it, or run biomatch reload --confirm.
               runbook: /usr/share/doc/biomatchd/runbook.md#biomatchreloadrefused
 
   - name: BiomatchPolicyDoubtful

@@ -524,7 +524,9 @@ policy:
       kind: file_path
       default: policy.yaml
       shipped: Which endpoint may do what.
-      text: Which endpoint may do what. Read again on SIGHUP.
+      text: >-
+        Which endpoint may do what. Read again on SIGHUP. A start reviews it like a reload, and goes on with the policy that
+        was in force if the file is refused.
     activation:
       kind: text
       default: file

@@ -633,13 +633,19 @@ static void doctor_configuration(struct doctor *d)
 		doctor_say(d, DOCTOR_WRONG, "token",
 			   "see token_failed in the log; repair the token or the PIN's file",
 			   "a key's token does not sign, so the configuration is not checked");
-	else if (local_check_lines(d->path, doctor_repeat_staged, d, said))
-		doctor_say(d, DOCTOR_GOOD, "configuration", NULL, "%s", said);
-	else
+	else if (!local_check_lines(d->path, doctor_repeat_staged, d, said))
 		doctor_say(d, DOCTOR_WRONG, "configuration",
 			   "correct what is named; missing models: biomatch packs NAME, or "
 			   "biomatch-fetch-models",
 			   "%s", said);
+	else if (strstr(said, " of the policy stays in force: "))
+		doctor_say(
+			d, DOCTOR_WARN, "configuration",
+			"read biomatch reload --dry-run; correct the file, or run biomatch reload "
+			"--confirm, or without a certificate biomatchd --accept-policy",
+			"%s", said);
+	else
+		doctor_say(d, DOCTOR_GOOD, "configuration", NULL, "%s", said);
 	cert = doctor_certificate(d, "server", d->conf->server.certificate, "biomatch renew");
 	X509_free(cert);
 	cert = doctor_certificate(d, "CA", d->conf->server.client_ca,

@@ -202,7 +202,7 @@ export const ALERTS = {
   EndpointCertificateExpired: ['有終端機因證書過期而被拒絕。', '有终端因证书过期而被拒绝。'],
   RevocationListOld: ['證書撤銷清單逾期未更新。', '证书吊销列表逾期未更新。'],
   TrustEnds: ['有國家的最後一張 CSCA 證書將於兩星期內到期。', '有国家的最后一张 CSCA 证书将在两周内到期。'],
-  ReloadRefused: ['新的政策或證書被拒絕，現仍使用舊版本。', '新的策略或证书被拒绝，目前仍使用旧版本。'],
+  ReloadRefused: ['新的政策或證書被拒絕，現仍使用舊版本。請更正，或執行 biomatch reload --confirm。', '新的策略或证书被拒绝，目前仍使用旧版本。请更正，或运行 biomatch reload --confirm。'],
   PolicyDoubtful: ['現行政策有一項設定可能有誤。', '现行策略有一项设置可能有误。'],
   PolicyUnapproved: ['升級已完成，政策的新文本須由兩人批准。', '升级已完成，策略的新文本须由两人批准。'],
   HandshakesFail: ['TLS 連線失敗多於成功。', 'TLS 连接失败多于成功。'],

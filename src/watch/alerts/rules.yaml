@@ -437,7 +437,7 @@ BiomatchTrustEnds:
   for: 10m
 
 BiomatchReloadRefused:
-  summary: A new policy or certificate was refused and the old one is in use.
+  summary: A new policy or certificate was refused and the old one is in use. Correct it, or run biomatch reload --confirm.
   severity: critical
   what: biomatch_reload_refused
   by: [what]

@@ -182,6 +182,7 @@ class Faults(Place):
         os.mkdir(self.path("new"))
         self.write("new/biomatchd.yaml", self.configuration())
         begun = run(BUILD + "/biomatch", "init", "--config=" + self.path("new/biomatchd.yaml"), "--policy=" + self.path("policy.yaml"))
+        self.empty_store()  # With a former policy, the start would go on.
         listed, = set(map(self.faults, (reloaded, begun.stderr, self.biomatchd("--check-config").stderr, self.biomatchd().stderr)))
         self.write("policy.yaml", POLICY)
         self.write("wrong.yaml", WRONG)

@@ -62,7 +62,7 @@ class Slips(Place):
         for kind in ("key", "pem"):
             os.rename(self.path("pki/next." + kind), self.path("pki/server." + kind))
 
-    def test_a_reload_waits_and_a_restart_serves(self) -> None:
+    def test_a_doubt_waits_until_it_is_confirmed(self) -> None:
         self.serve()
         self.write("policy.yaml", SLIP)
         self.assertRegex(self.say("reload", "--force", status=REFUSED), "--confirm.*\n  %s.*\n(  warning: .*\n)*  version two, was one\n" % SAID)
@@ -74,6 +74,7 @@ class Slips(Place):
 
         self.write("policy.yaml", SLIP.replace("[people]", "[peple]"))
         self.say("reload", status=REFUSED)
+        self.say("reload", "--confirm")
         self.restart()
         self.assertEqual((self.state(), self.daemon.events("policy_doubtful") >= 2), (("two", 2), True))
         checked = self.biomatchd("--check-config")

@@ -100,6 +100,10 @@ class OneMachine(Stored):
         site.write("policy.yaml", FIRST.replace("version: test", "version: second"))
         self.assertIn("two persons decide", site.ask("reload", "--confirm").stdout)
         self.may_not_erase(site)
+        # Nor by a restart.
+        self.assertIn("the start uses the former text of policy.file", site.offline("--check-config"))
+        site.serve(BUILD)
+        self.may_not_erase(site)
 
     def test_every_version_stays_readable(self) -> None:
         site = self.begin(Site(self, "site"))

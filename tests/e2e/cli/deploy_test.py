@@ -111,9 +111,10 @@ class Init(Deployment):
             self.write("policy.yaml", SMALL.replace(old, new))
             self.assertIn(said, self.ask("reload", status=4))
             self.ask("gallery", "list")
-        self.assertRegex(run(BUILD + "/biomatchd", "--check-config", "--config", self.path("biomatchd.yaml")).stdout,
-                         "usable, but the policy locks out .* one for biomatch://d/north/chief/2")
+        check = BUILD + "/biomatchd", "--check-config", "--config", self.path("biomatchd.yaml")
+        self.assertRegex(run(*check).stdout, "usable, but version one of the policy stays in force: it would lock out the administrator")
         self.ask("reload", "--force")
+        self.assertRegex(run(*check).stdout, "usable, but the policy locks out .* one for biomatch://d/north/chief/2")
         self.assertEqual(self.daemon.events("policy_locks_out"), 1)
         self.assertIn("the estate does not list this site", self.ask("gallery", "list", status=4))
 

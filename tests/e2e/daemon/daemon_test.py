@@ -113,7 +113,7 @@ class DaemonTest(Place):
             self.assertEqual(self.ask(daemon, "health"), 0)
             self.assertEqual(daemon.stop(how), 0, daemon.log())
             self.assertFalse(os.path.exists(daemon.port_file))
-            self.assertEqual(sorted(os.listdir(self.path("store"))), ["clock", "daemon.lock", "data.mdb", "lock.mdb", "trends"])
+            self.assertEqual(sorted(os.listdir(self.path("store"))), ["clock", "daemon.lock", "data.mdb", "lock.mdb", "policy.in-force", "trends"])
             self.assertEqual(os.stat(self.path("store/data.mdb")).st_mode & 0o077, 0)
 
     def test_store_is_locked(self):

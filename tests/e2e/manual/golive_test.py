@@ -278,6 +278,7 @@ class Doctor(unittest.TestCase):
         one.paste(*(found[part]["fix"] for part in ("officers", "officers' page", "passports", "import")))
         self.assertEqual(one.doctor()["go live"]["found"], "not yet; mend: officers' page, passports")
         daemon.stop()
+        one.offline("--accept-policy")
         Daemon(one)
         self.assertEqual(one.doctor()["go live"]["verdict"], "good")
         self.assertEqual(Path(one.dir, "policy.yaml").read_text().replace("\n#", "\n").splitlines()[1:], BORDER.splitlines()[1:])

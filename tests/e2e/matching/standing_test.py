@@ -147,7 +147,7 @@ class StandingTest(Refusals):
 
     def test_only_a_clear_attack_refers(self):
         def serve(**purposes):
-            self.write("policy.yaml", self.policy + "".join(PURPOSE % (name, GATE % "refer_for: 1h" + LIVE % rule) for name, rule in purposes.items()))
+            self.accept_policy(self.policy + "".join(PURPOSE % (name, GATE % "refer_for: 1h" + LIVE % rule) for name, rule in purposes.items()))
             self.restart()
 
         def score(data):

@@ -143,7 +143,7 @@ class VacatedTest(Refusals):
         self.assertEqual((self.encounters(subject_id="new"), len(self.held("new"))), ([], 1))
 
     def test_a_reservation_ends_with_its_time(self) -> None:
-        self.write("policy.yaml", self.policy.replace("reserve_ids: 1h", "reserve_ids: 1s"))
+        self.accept_policy(self.policy.replace("reserve_ids: 1h", "reserve_ids: 1s"))
         self.restart()
         self.does("MergeSubjects", target_subject_id="new")
         wait_for(lambda: not self.held(), "the reservation's end")

@@ -386,6 +386,11 @@ class Folder:
         assert done.returncode == 0, done
         return done.stdout
 
+    def accept_policy(self, text):
+        """Installs a policy that a start would ask about, and confirms it as root does."""
+        self.write("policy.yaml", text)
+        self.offline("--accept-policy")
+
     def confirm_clock(self):
         """Time has really passed, up to what this folder's programs believe."""
         self.offline("--confirm-clock=" + run("date", "-u", "+%F", env={**os.environ, **self.environment}).stdout.strip())

@@ -2,7 +2,7 @@
  * The policy in force: reloads, and versions that two persons approve.
  *
  * Page: docs/operate.md
- * Tests: e2e/policy_test e2e/reload_test e2e/slips_test e2e/stored_policy_test
+ * Tests: e2e/policy_test e2e/reload_test e2e/slips_test e2e/start_test e2e/stored_policy_test
  */
 #include <stdlib.h>
 

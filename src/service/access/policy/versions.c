@@ -646,6 +646,17 @@ void service_set_policy(struct service *service, struct policy *policy)
 	policy_unref(old);
 }
 
+int service_copy_policy(struct service *service, const char *known, char **out)
+{
+	struct policy_ref *ref = service_ref_policy(service);
+	const char *text = policy_yaml(ref->policy);
+	const bool is_known = known && !strcmp(text, known);
+
+	*out = is_known ? NULL : strdup(text);
+	policy_unref(ref);
+	return is_known || *out ? 0 : BM_ENOMEM;
+}
+
 void service_policy(struct service *service, struct service_policy *out)
 {
 	pthread_mutex_lock(&service->lock);
