@@ -14,9 +14,10 @@
 #include "launch.h"
 #include "net/wire/typed.h"
 
-#define BIOMATCHD_LOG     "biomatchd.log"
-#define BIOMATCHD_POLL_US 20000
-#define BIOMATCHD_LINE    512
+#define BIOMATCHD_FORMER_POLICY "store/policy.in-force"
+#define BIOMATCHD_LOG           "biomatchd.log"
+#define BIOMATCHD_POLL_US       20000
+#define BIOMATCHD_LINE          512
 
 /* Reads the last line of a file. Returns false if there is none. */
 static bool biomatchd_last_line(const char *path, char line[BIOMATCHD_LINE])
@@ -134,9 +135,16 @@ int biomatchd_check(struct launch_daemon *daemon)
 int biomatchd_start(struct launch_daemon *daemon)
 {
 	unsigned wanted = biomatchd_port(daemon);
-	int status = 0, error = biomatchd_spawn(daemon, wanted);
 	char port[BIOMATCHD_LINE];
+	int status = 0, error;
 
+	/*
+	 * The caller writes the policy anew for each start, and relies on it. With this file, the
+	 * daemon could go on with the last start's policy, and nobody would be there to confirm.
+	 */
+	if (!launch_remove(BIOMATCHD_FORMER_POLICY))
+		return launch_fail(BIOMATCHD_FORMER_POLICY " cannot be removed: %m");
+	error = biomatchd_spawn(daemon, wanted);
 	while (!error && !biomatchd_last_line("port", port)) {
 		usleep(BIOMATCHD_POLL_US);
 		if (!biomatchd_has_ended(daemon, &status))

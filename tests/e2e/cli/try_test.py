@@ -2,6 +2,7 @@
 # Tier: quick
 """`biomatch try` without a browser: its start and end, who may use it, and the lines that it prints."""
 import contextlib
+import hashlib
 import http.client
 import io
 import os
@@ -139,6 +140,9 @@ class TryTest(Tried):
         wait_for(lambda: not any(of_process(pid, "cmdline") for pid in processes), "the end of the daemon and its workers")
         (self.dir / "other").rename(self.dir / "moved")
         self.assertIn("keeps its pack, faceplugin-0.0.1", self.command(*TRY, "moved", "--pack=sface", status=6))
+        # The policy of an earlier start, which would refuse the trial's certificate, does not stay in force.
+        former = (self.dir / "moved/policy.yaml").read_text().replace("deployment: trial", "deployment: former")
+        (self.dir / "moved/store/policy.in-force").write_text("# sha256 %s\n%s" % (hashlib.sha256(former.encode()).hexdigest(), former))
         process, second, said = self.start("moved")
         self.assertNotEqual(first["url"].split("#")[1], second["url"].split("#")[1])
         self.assertRegex(shell(second, "verify trial ada b.jpg"), r"\bMATCH")
