@@ -94,6 +94,19 @@ class Upgrade(Place):
         done = run(self.path("libexec/biomatchd-upgrade"))
         self.assertEqual(status, done.returncode, done)
 
+    def test_only_a_prepared_change_needs_no_confirmation(self):
+        self.write("policy.yaml", POLICY)
+        self.start().stop()
+        doubtful = POLICY.replace("target_fmr: 0.001", "target_fmr: 0.01")
+        for installed, refusals in (doubtful, 1), (POLICY, 0):
+            self.write("policy.yaml", installed)
+            self.write("policy.yaml.new", doubtful)
+            self.check()
+            self.place()
+            daemon = self.start()
+            self.assertEqual((daemon.events("policy_refused"), daemon.events("policy_taken")), (refusals, 1 - refusals))
+            daemon.stop()
+
     def test_only_checked_files_are_put_in_place(self):
         self.serve(server="  top_connections: 100\n")
         self.assertIn("--check-upgrade", self.preinst(1))
