@@ -162,13 +162,14 @@ class Role(Place):
         self.assert_loads("second")
         self.assertIn("changed=0", self.play(doubtful))
 
-    def test_leaves_a_doubtful_policy_to_the_restart(self):
+    def test_a_restart_does_not_load_a_doubtful_policy(self):
         self.serve()
         self.write("wanted-configuration.yaml", self.configuration("# changed\n"))
-        self.play(policy("second", fmr="0.01"), biomatchd_configuration=self.path("wanted-configuration.yaml"))
+        said = self.play(policy("second", fmr="0.01"), status=2, biomatchd_configuration=self.path("wanted-configuration.yaml"))
+        self.assertIn("the file is doubtful", said)
         self.assertTrue(os.path.exists(self.path("restarted")))
         self.daemon.stop(signal.SIGKILL)
-        self.assertRegex(self.start().page("/status")[1], r'"policy": ?"second"')
+        self.assertRegex(self.start().page("/status")[1], r'"policy": ?"first"')
 
     def test_without_a_journal(self):
         self.serve()

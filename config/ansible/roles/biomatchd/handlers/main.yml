@@ -1,14 +1,16 @@
+# It comes first, because a policy may need the new configuration. A start refuses what a reload refuses.
+- name: Restart biomatchd
+  ansible.builtin.systemd:
+    name: biomatchd
+    state: restarted
+  # Your own CA may not have signed it yet.
+  when: biomatchd_certificate.stat.exists
+
 - name: Note when the reload begins
   ansible.builtin.command:
     argv: [date, "+%s.%6N"]
   register: biomatchd_reload_began
   changed_when: false
-  listen: Reload biomatchd
-
-# An earlier play's restart has not loaded this policy.
-- name: Forget an earlier restart
-  ansible.builtin.set_fact:
-    biomatchd_restarted: {}
   listen: Reload biomatchd
 
 # The status says nothing about the policy, because it is also 4 if another file is refused, or if the caller is no
@@ -23,7 +25,7 @@
   listen: Reload biomatchd
 
 # The command may have no certificate, and its profile may name another machine. The signal always reaches this daemon.
-# But a signal has no caller whom it could lock out, so it would load a file that the command has refused for that reason.
+# But a signal protects only this machine's administrator, so it could load a file that locks the command's caller out.
 - name: Reload biomatchd
   ansible.builtin.systemd:
     name: biomatchd
@@ -43,22 +45,12 @@
   when: biomatchd_certificate.stat.exists and not ansible_check_mode
   listen: Reload biomatchd
 
-- name: Restart biomatchd
-  ansible.builtin.systemd:
-    name: biomatchd
-    state: restarted
-  register: biomatchd_restarted
-  # Your own CA may not have signed it yet.
-  when: biomatchd_certificate.stat.exists
-
-# These follow the restart. A start accepts a doubtful policy, and one that needs the new configuration, or else it fails.
 - name: Report the other files that were refused
   ansible.builtin.debug:
     msg: "The reload refused the {{ item.part }}: {{ item.message }}"
   loop: "{{ biomatchd_parts | rejectattr('taken') | rejectattr('part', 'eq', 'policy') | list }}"
   loop_control:
     label: "{{ item.part }}"
-  when: biomatchd_restarted is not changed
   listen: Reload biomatchd
 
 - name: Report a policy that waits for a second person
@@ -72,7 +64,7 @@
 - name: Report a reload without a result
   ansible.builtin.debug:
     msg: Neither 'biomatch reload' nor the journal says whether the policy was loaded. Run 'biomatch doctor'.
-  when: biomatchd_journal.stdout is defined and not biomatchd_policy_result and biomatchd_restarted is not changed
+  when: biomatchd_journal.stdout is defined and not biomatchd_policy_result
   listen: Reload biomatchd
 
 - name: Remember for the next run whether the policy was refused

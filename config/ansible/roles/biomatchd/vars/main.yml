@@ -15,4 +15,4 @@ biomatchd_policy_result: >-
   {%- endfor -%}
   {%- endif -%}
 biomatchd_policy_waits: "{{ biomatchd_policy_result | default('', true) is match('policy_file_ignored') }}"
-biomatchd_policy_is_refused: "{{ biomatchd_policy_result | default('', true) is match('policy_refused') and biomatchd_restarted is not changed }}"
+biomatchd_policy_is_refused: "{{ biomatchd_policy_result | default('', true) is match('policy_refused') }}"
