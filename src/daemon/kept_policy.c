@@ -9,6 +9,7 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "store/audit/audit.h"
+#include "timekeeper.h"
 
 #define KEPT_PREFIX   "# sha256 "
 #define KEPT_HEAD_LEN (sizeof(KEPT_PREFIX "\n") - 1 + (size_t)2 * AUDIT_HASH_LEN)
@@ -76,9 +77,13 @@ int kept_policy_open(const char *dir, const struct pack *pack, const struct pack
 {
 	const char *path = PATH_IN(dir, KEPT_POLICY_IN_FORCE);
 	char reason[POLICY_MESSAGE_LEN] = "it is damaged", *text = NULL;
-	int error = kept_read(path, &text);
+	int error;
 
 	*out = NULL;
+	/* Any policy may have been in force since the text was written. */
+	if (timekeeper_is_of_former_release(dir))
+		return 0;
+	error = kept_read(path, &text);
 	if (error == BM_EIO && errno == ENOENT)
 		return 0;
 	if (error == BM_EIO)

@@ -22,8 +22,8 @@ int kept_policy_remove(const char *dir, const char *name) BM_MUST_CHECK;
 
 /*
  * Loads the policy that was in force, if either pack supports it; `staged` may be NULL. *out is
- * NULL if there is none. It is also NULL, with a warning in the log, if the text is damaged or
- * cannot be loaded. The only error is BM_ENOMEM.
+ * NULL if there is none, or if a release that keeps none has served since. It is also NULL, with a
+ * warning in the log, if the text is damaged or cannot be loaded. The only error is BM_ENOMEM.
  */
 int kept_policy_open(const char *dir, const struct pack *pack, const struct pack *staged,
 		     struct policy **out) BM_MUST_CHECK;

@@ -2,6 +2,7 @@
  * Which policy the daemon starts with. The service opens with the policy that was in force, and a
  * changed file then passes the review of a reload, before any call is served.
  */
+#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -29,6 +30,13 @@ int daemon_read_policies(struct daemon *d, char message[DAEMON_MESSAGE_LEN])
 	if (error) {
 		snprintf(message, DAEMON_MESSAGE_LEN, "%s", bm_error_text(error));
 		return error;
+	}
+	/* After this start's first tick of the clock, a crash would make that text look current. */
+	if (timekeeper_is_of_former_release(conf->store.path) &&
+	    kept_policy_remove(conf->store.path, KEPT_POLICY_IN_FORCE)) {
+		snprintf(message, DAEMON_MESSAGE_LEN, "%s/" KEPT_POLICY_IN_FORCE ": %s",
+			 conf->store.path, strerror(errno));
+		return BM_EIO;
 	}
 	d->policy_file = stamp_of_path(conf->policy.file);
 	error = daemon_open_policy(conf->policy.file, d->pack, d->staged, &d->policy, message);

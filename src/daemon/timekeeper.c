@@ -27,10 +27,14 @@
 /* No time zone is further from UTC. */
 #define TIMEKEEPER_ZONE_S (INT64_C(14) * 3600)
 
-/* Both files have this content. A file of release 1.4.0 has only the first line. */
+/*
+ * Both files have this content. A file of release 1.4.0 has only the first line. Release 2.0.0
+ * overwrites only the first two, so the last checksum is then wrong.
+ */
 struct timekeeper_record {
 	int64_t ms, believed_ms, first_checksum;
 	int64_t machine_ms, witnessed_ms, has_peers, checksum;
+	int64_t last_checksum;
 };
 
 #define TIMEKEEPER_SUM(record, field)                                                              \
@@ -46,6 +50,7 @@ static struct timekeeper_record timekeeper_record_of(struct steady steady, bool 
 
 	record.first_checksum = TIMEKEEPER_SUM(&record, first_checksum);
 	record.checksum = TIMEKEEPER_SUM(&record, checksum);
+	record.last_checksum = TIMEKEEPER_SUM(&record, last_checksum);
 	return record;
 }
 
@@ -92,6 +97,14 @@ static void timekeeper_save(struct timekeeper *keeper, struct steady steady)
 	keeper->cannot_save = fails;
 	if (fd >= 0)
 		close(fd);
+}
+
+bool timekeeper_is_of_former_release(const char *dir)
+{
+	struct timekeeper_record record;
+
+	return timekeeper_read(PATH_IN(dir, TIMEKEEPER_FILE), &record) && record.last_checksum &&
+	       record.last_checksum != TIMEKEEPER_SUM(&record, last_checksum);
 }
 
 void timekeeper_recall(const char *dir)

@@ -26,6 +26,8 @@ struct timekeeper {
  * a restore. Call this before the store is opened.
  */
 int64_t timekeeper_last_served_ms(const char *dir);
+/* Returns whether 2.0.0 has served the store since this release. timekeeper_init ends that. */
+bool timekeeper_is_of_former_release(const char *dir);
 /*
  * Sets the steady time. Call this before anything writes to the store. former_ms is the time at
  * which a release without a steady time has last served it, or 0.

@@ -80,6 +80,14 @@ class Referrals(Served):
             self.assertEqual(self.refers(site), name != "before", name)
             site.stop()
 
+    def test_a_policy_from_before_going_back_does_not_return(self) -> None:
+        site = Site(self, "site")
+        site.serve(BUILD)
+        site.write("policy.yaml", self.policy.replace("version: test", "version: later").replace("target_fmr: 0.001", "target_fmr: 0.01"))
+        for build, version in (BUILD, "test"), (PREVIOUS, "later"), (BUILD, "later"), (BUILD, "later"):
+            site.serve(build)
+            self.assertRegex(site.daemon.page("/status")[1], '"policy": ?"%s"' % version)
+
     def update(self, first: Site, last: Site) -> None:
         """The daemon that is updated last stores the referral meanwhile, and acts on it."""
         first.serve(BUILD)
