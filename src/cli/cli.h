@@ -202,9 +202,10 @@ int request_id_of(const ProtobufCMessage *request, const char *name,
 /* time.c */
 /*
  * A date as lists have it (base/text/date.h), or a distance from now like +6h or -2d, as Unix time,
- * but not 0. The distance of an end needs no sign. BM_EINVAL.
+ * but not 0. As an end, a day means its last second, and a distance needs no sign. BM_EINVAL.
  */
 int time_parse(const char *text, bool is_end, int64_t *out) BM_MUST_CHECK;
+/* Writes local time with its offset, so that a day is printed as it was typed. JSON has UTC. */
 void time_format(const Google__Protobuf__Timestamp *t, char out[32]);
 
 /* annotate.c */

@@ -5,6 +5,7 @@
 #include <locale.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <time.h>
 
 #include "base/clock.h"
@@ -14,6 +15,7 @@
 #define DATE_FIRST_YEAR 1000
 #define DATE_1900_S     INT64_C(-2208988800)
 #define DATE_1904_S     INT64_C(-2082844800)
+#define DATE_LAST_S     INT64_C(253402300799) /* a Timestamp ends with the year 9999 */
 #define DATE_DIGITS     "0123456789"
 #define DATE_COUNT(a)   (sizeof(a) / sizeof((a)[0]))
 
@@ -254,28 +256,62 @@ bool date_has_time(const char *text)
 	       !date_is_midnight(&d);
 }
 
-enum date_fault date_parse_cell(const char *text, enum date_order order, bool is_among_days,
-				int64_t *seconds)
+int64_t date_local_clock(int64_t seconds)
+{
+	const time_t at = seconds;
+	struct tm local;
+
+	return localtime_r(&at, &local) ? seconds + local.tm_gmtoff : seconds;
+}
+
+/*
+ * Returns the first second at which the local clock has reached a midnight. mktime would have to
+ * guess if a change to or from summer time skips that midnight, or repeats it.
+ */
+static int64_t date_begin_day(int64_t midnight)
+{
+	int64_t before = midnight - CLOCK_DAY_S, reached = midnight + CLOCK_DAY_S;
+
+	tzset();
+	while (reached - before > 1) {
+		const int64_t middle = before + (reached - before) / 2;
+
+		if (date_local_clock(middle) < midnight)
+			before = middle;
+		else
+			reached = middle;
+	}
+	return reached;
+}
+
+enum date_fault date_parse_as(const char *text, enum date_order order, enum date_edge edge,
+			      int64_t *seconds)
 {
 	struct date_reading d = {0};
 	const enum date_fault fault = date_read(text, order, &d);
 
 	if (fault)
 		return fault;
-	if (d.has_clock && !d.has_zone && !(is_among_days && date_is_midnight(&d)))
-		*seconds = mktime(&d.tm);
-	else
+	if (d.has_zone)
 		*seconds = timegm(&d.tm) - d.offset_s;
+	else if (!date_is_midnight(&d))
+		*seconds = mktime(&d.tm);
+	else if (edge == DATE_END_AMONG_DAYS || (edge == DATE_END && !d.has_clock))
+		*seconds = MIN(date_begin_day(timegm(&d.tm) + CLOCK_DAY_S) - 1, DATE_LAST_S);
+	else
+		*seconds = date_begin_day(timegm(&d.tm));
 	return DATE_GOOD;
 }
 
 enum date_fault date_parse(const char *text, enum date_order order, int64_t *seconds)
 {
-	return date_parse_cell(text, order, false, seconds);
+	return date_parse_as(text, order, DATE_BEGINNING, seconds);
 }
 
 bool date_is_filler(int64_t seconds)
 {
-	return seconds < DATE_1900_S + CLOCK_DAY_S || llabs(seconds - DATE_1904_S) < CLOCK_DAY_S ||
-	       llabs(seconds) < CLOCK_DAY_S;
+	const int64_t shown = date_local_clock(seconds);
+
+	return shown < DATE_1900_S + CLOCK_DAY_S || llabs(shown - DATE_1904_S) < CLOCK_DAY_S ||
+	       llabs(shown) < CLOCK_DAY_S;
 }

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "audit.h"
+#include "base/utc.h"
 #include "net/wire/wire.h"
 
 int64_t audit_time_ms(const Google__Protobuf__Timestamp *time)
@@ -17,7 +18,7 @@ const char *audit_time_text(int64_t ms, char out[32])
 	Google__Protobuf__Timestamp time = GOOGLE__PROTOBUF__TIMESTAMP__INIT;
 
 	wire_set_time(&time, ms);
-	time_format(&time, out);
+	utc_format_time(time.seconds, out);
 	return ms ? out : "an unknown time";
 }
 

@@ -6,6 +6,7 @@
 
 #include "base/clock.h"
 #include "base/pem.h"
+#include "base/utc.h"
 #include "cert.h"
 #include "cert_record.h"
 
@@ -79,6 +80,7 @@ static int list_print(const struct cli *cli, const struct listed *rows, size_t n
 
 		time_format(&(Google__Protobuf__Timestamp){.seconds = entry->until_s}, ends);
 		table_add(table, ends, rows[i].state, entry->name, entry->serial, NULL);
+		utc_format_time(entry->until_s, ends);
 		json_array_append_new(all, json_pack("{s:s,s:s,s:s,s:s}", "ends", ends, "state",
 						     rows[i].state, "name", entry->name, "serial",
 						     entry->serial));

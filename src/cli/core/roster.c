@@ -90,7 +90,7 @@ struct roster {
 	uint64_t last_number;
 	bool has_one; /* a subject is 1 */
 	struct subject_damage damage;
-	bool has_times[ROSTER_PAIR_COLUMNS]; /* a date of the column has another time than 00:00 */
+	bool expires_at_times; /* an expiry has another time than 00:00 */
 	char message[CSV_MESSAGE_LEN];
 };
 
@@ -194,13 +194,9 @@ static int roster_survey(void *ctx, const struct csv_row *row)
 	roster->rows++;
 	if (row->fault)
 		return 0;
-	for (size_t i = 0; i < sizeof(dated) / sizeof(dated[0]); i++) {
-		const char *cell = row->cells[dated[i]];
-
-		order |= date_order_of(cell);
-		roster->has_times[dated[i]] =
-			roster->has_times[dated[i]] || (*cell && date_has_time(cell));
-	}
+	for (size_t i = 0; i < sizeof(dated) / sizeof(dated[0]); i++)
+		order |= date_order_of(row->cells[dated[i]]);
+	roster->expires_at_times |= date_has_time(row->cells[ROSTER_EXPIRES]);
 	roster_survey_subject(roster, row->cells[ROSTER_SUBJECT]);
 	subject_damage_survey(&roster->damage, row->cells[ROSTER_SUBJECT],
 			      roster_path_of_subject(roster, row->cells));
@@ -396,15 +392,18 @@ static bool roster_read_date(const struct roster *roster, struct roster_row *row
 		[DATE_AMBIGUOUS] = "may have the day or the month first; give --dates=dmy or mdy",
 	};
 	const char *text = row->plain[column], *why;
+	const enum date_edge end = roster->expires_at_times ? DATE_END : DATE_END_AMONG_DAYS;
 	enum date_fault fault;
 
 	if (!*text)
 		return false;
-	fault = date_parse_cell(text, roster->order, !roster->has_times[column], seconds);
+	fault = date_parse_as(text, roster->order, column == ROSTER_EXPIRES ? end : DATE_BEGINNING,
+			      seconds);
 	why = faults[fault];
 	if (!why && column == ROSTER_CAPTURED && *seconds > time(NULL) + ROSTER_ZONE_S)
 		why = "is in the future";
-	else if (!why && (column != ROSTER_BORN || *seconds < 0) && date_is_filler(*seconds))
+	else if (!why && (column != ROSTER_BORN || date_local_clock(*seconds) < 0) &&
+		 date_is_filler(*seconds))
 		why = "stands for a missing date; fill it in, or empty the cell";
 	if (why)
 		roster_refuse(row,

@@ -1,6 +1,7 @@
 /* Turns the rows of the list into pairs. */
 #include <time.h>
 
+#include "base/text/date.h"
 #include "base/text/id_form.h"
 #include "base/text/spelling.h"
 #include "cli/core/folder.h"
@@ -42,7 +43,7 @@ static int pairs_count_years(time_t from, time_t to)
 {
 	struct tm a, b;
 
-	if (!gmtime_r(&from, &a) || !gmtime_r(&to, &b))
+	if (!localtime_r(&from, &a) || !localtime_r(&to, &b))
 		return -1;
 	return b.tm_year - a.tm_year - (32 * b.tm_mon + b.tm_mday < 32 * a.tm_mon + a.tm_mday);
 }
@@ -59,7 +60,9 @@ static void pairs_read_ages(const struct roster_row *row, struct pair *pair, cha
 		pair_skip(pair, "DATE_INVALID", "the reference's date \"%s\" is after the capture",
 			  row->plain[ROSTER_ISSUED]);
 	else if (*row->plain[ROSTER_ISSUED])
-		pair->reference_days = (int)((captured_s + 1 - row->issued_s) / PAIRS_DAY_S);
+		pair->reference_days =
+			(int)((date_local_clock(captured_s) + 1 - date_local_clock(row->issued_s)) /
+			      PAIRS_DAY_S);
 	/* A text like "18 to 29" names a group, and states no age. */
 	if (*stated ? !words_number(stated, &age) : !*row->plain[ROSTER_BORN])
 		return;
@@ -78,7 +81,7 @@ static void pairs_name_month(struct pair *pair, size_t cell, time_t at, char roo
 {
 	struct tm day;
 
-	if (*pair->cells[cell] && gmtime_r(&at, &day) && strftime(room, 16, "%Y-%m", &day))
+	if (*pair->cells[cell] && localtime_r(&at, &day) && strftime(room, 16, "%Y-%m", &day))
 		pair->cells[cell] = room;
 }
 

@@ -207,7 +207,7 @@ void item_request(struct item *item, const struct options *options, struct probe
 	}
 	if (item->dated != DATED_LIST && item->dated != DATED_EXIF)
 		return;
-	/* East of Greenwich, today may not have begun in UTC. A retry sends the same time. */
+	/* A time from a zone further east may not have come here. A retry sends the same time. */
 	if (item->captured_s > time(NULL))
 		item->captured_s = time(NULL);
 	out->captured.seconds = item->captured_s;

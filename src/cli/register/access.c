@@ -11,6 +11,7 @@
 #include "cli/cli.h"
 #include "store/keys/envelope.h"
 
+#include "base/utc.h"
 #include "biomatch/v1/audit.pb-c.h"
 #include "net/wire/wire.h"
 
@@ -106,7 +107,7 @@ int run_subject_export(struct cli *cli)
 		print_coverage(cli, response->coverage);
 		moved = response->entries_moved;
 		if (response->entries_moved_before)
-			time_format(response->entries_moved_before, from);
+			utc_format_time(response->entries_moved_before->seconds, from);
 		request.first_entry = response->next_entry;
 		snprintf(image, sizeof(image), "%s", response->next_image);
 		request.first_image = image;

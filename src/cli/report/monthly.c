@@ -8,6 +8,7 @@
 
 #include "base/file.h"
 #include "base/memstream.h"
+#include "base/utc.h"
 #include "cli/command.h"
 #include "copies.h"
 #include "funnel.h"
@@ -137,7 +138,9 @@ static int monthly_keep_cameras(struct monthly *monthly,
 
 		text_clean(from->camera, to->name, sizeof(to->name));
 		text_clean(from->measure, to->measure, sizeof(to->measure));
-		time_format(from->found_at, to->found);
+		to->found[0] = '\0';
+		if (from->found_at)
+			utc_format_time(from->found_at->seconds, to->found);
 		to->value = from->value;
 		to->siblings = from->siblings;
 	}

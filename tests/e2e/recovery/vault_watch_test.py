@@ -4,10 +4,12 @@
 """No night goes wrong unnoticed: the age of the vault's backup, lost and ordinary vaults, and what --fetch checks."""
 from __future__ import annotations
 
+import datetime
 import os
 import random
 import shutil
 import unittest
+from unittest import mock
 from pathlib import Path
 
 import support  # noqa: F401
@@ -87,6 +89,11 @@ class VaultWatchTest(Copying):
         self.assertFalse(os.path.lexists(self.path("fetched/newest")))
         self.assertIn("no good backup of the night", self.send(one, fetch, "--night=2001-01-01", status=66))
         self.assertIn("newest is " + earlier, self.send(one, fetch, night))
+        # In this zone, the last backup began on another day than in UTC.
+        began = datetime.datetime.strptime(last[:15], "%Y%m%dT%H%M%S")
+        east = 14 if began.hour >= 11 else -12
+        with mock.patch.dict(os.environ, TZ="LOCAL%+d" % -east):
+            self.assertIn(last, self.send(one, fetch, "--night=%s" % (began + datetime.timedelta(hours=east)).date(), status=74))
 
         shutil.rmtree(path.parent / "sums")  # as 1.6.0 has left the vault
         self.assertIn("only the restore can check it", self.send(one, fetch, night))

@@ -19,15 +19,15 @@ static void test_times(void **state)
 		const char *text;
 		int64_t seconds; /* 0 for one that is refused */
 	} times[] = {
-		{"2024-02-29", 1709164800},
+		{"2024-02-29", 1709136000},
 		{"2024-02-29T13:45:07Z", 1709214307},
-		{"1969-12-31", -86400},
+		{"1969-12-31", -115200},
 		{"2023-02-29", 0},
 		{"2024-04-31", 0},
 		{"2024-13-01", 0},
 		{"2024-02-29 13:45", 1709185500},
 		{"2024-02-29T13:45:07.250+01:00", 1709210707},
-		{"1800-01-01", -5364662400},
+		{"1800-01-01", -5364691200},
 		{"01/02/2024", 0},
 		{"6h", 0},
 		{"", 0},
@@ -54,6 +54,32 @@ static void test_times(void **state)
 	}
 	assert_int_equal(time_parse("2024-02-29 00:00", false, &midnight), 0);
 	assert_int_equal(midnight, 1709164800 - 8 * 3600);
+}
+
+static void test_a_day_is_printed_as_typed(void **state)
+{
+	static const char *const zones[][3] = {
+		{"UTC0", "2027-07-30T00:00:00Z", "2027-07-30T23:59:59Z"},
+		{"HKT-8", "2027-07-30T00:00:00+08:00", "2027-07-30T23:59:59+08:00"},
+		{"NST3:30", "2027-07-30T00:00:00-03:30", "2027-07-30T23:59:59-03:30"},
+		{"LMT-7:36:42", "2027-07-29T16:23:18Z", "2027-07-30T16:23:17Z"},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(zones) / sizeof(zones[0]); i++) {
+		assert_int_equal(setenv("TZ", zones[i][0], 1), 0);
+		for (int is_end = 0; is_end < 2; is_end++) {
+			Google__Protobuf__Timestamp time = GOOGLE__PROTOBUF__TIMESTAMP__INIT;
+			int64_t again;
+			char text[32];
+
+			assert_int_equal(time_parse("2027-07-30", is_end, &time.seconds), 0);
+			time_format(&time, text);
+			assert_string_equal(text, zones[i][1 + is_end]);
+			assert_int_equal(time_parse(text, is_end, &again), 0);
+			assert_int_equal(again, time.seconds);
+		}
+	}
 }
 
 static void test_distances(void **state)
@@ -191,6 +217,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_times),
 		cmocka_unit_test(test_odd_ids_can_be_typed),
+		cmocka_unit_test(test_a_day_is_printed_as_typed),
 		cmocka_unit_test(test_distances),
 		cmocka_unit_test(test_spoilt_subjects),
 		cmocka_unit_test(test_nearest),
