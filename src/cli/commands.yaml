@@ -580,7 +580,8 @@ commands:
         found. The import stops before the gallery outgrows the calibration of a purpose, unless you give `--confirm`.
 
         The time of capture comes from the list, else from `--captured`, else from the picture's EXIF data. Pictures
-        without one count as captured today, and the summary says how many.
+        without one count as captured today, and the summary says how many. But under `supersede`, such a picture is
+        not stored if its subject has one of that type.
 
         Each run asks the service what it has, and sends the rest. So the same command continues an interrupted run. It
         names the people and pictures whose erasure is still in the audit log. They are left out, unless you give

@@ -224,6 +224,7 @@ static const struct admission whole_write = {
 	NULL /* probe: pending_load_face reads it */,
 	true,
 	true,
+	true,
 	false /* needs_match: the verdict replaces that match */,
 	wanted,
 	unwanted,

@@ -75,6 +75,18 @@ static void import_on_answer(void *import)
 	import_report(import, false);
 }
 
+/* Returns whether the subject would have a picture of the item's type before the item is sent. */
+static bool import_comes_second(const struct import *import, const struct item *item)
+{
+	for (const struct item *other = import->items; other < import->items + import->n; other++) {
+		if (other->outcome == OUTCOME_READY && !other->has_no_face &&
+		    (other < item || other->dated != DATED_TODAY) &&
+		    !strcmp(other->subject, item->subject) && !strcmp(other->type, item->type))
+			return true;
+	}
+	return item->needs_date;
+}
+
 static void import_rehearse(struct import *import)
 {
 	for (size_t i = 0; i < import->n && folder_goes_on(&import->folder); i++) {
@@ -85,6 +97,15 @@ static void import_rehearse(struct import *import)
 		    item_load(item, &import->folder, &probe)) {
 			item->outcome = OUTCOME_READY;
 			probe_free(&probe);
+		}
+	}
+	for (size_t i = 0; import->plan.supersedes && i < import->n; i++) {
+		struct item *item = &import->items[i];
+
+		if (item->outcome == OUTCOME_READY && item->dated == DATED_TODAY &&
+		    !item->is_stored && !item->has_no_face && import_comes_second(import, item)) {
+			item->outcome = OUTCOME_NOT_DONE;
+			item_end_undated(item);
 		}
 	}
 }

@@ -6,7 +6,6 @@
 #include <unictype.h>
 #include <unistr.h>
 
-#include "net/wire/wire.h"
 #include "taken.h"
 
 const char *outcome_name(enum outcome outcome)
@@ -91,6 +90,14 @@ void item_end_expired(struct item *item)
 		 item->expires_s && item->expires_s <= time(NULL)
 			 ? "its expiry has passed"
 			 : "its capture is older than the policy's retention");
+}
+
+void item_end_undated(struct item *item)
+{
+	item_end(item, OUTCOME_OUTDATED, ITEM_UNDATED,
+		 "not stored, because it has no date, and %s has a picture of this type; give its "
+		 "time of capture with --captured or in a list",
+		 item->subject);
 }
 
 void item_end_status(struct item *item, const struct biomatch_status *status)
@@ -201,10 +208,6 @@ void item_request(struct item *item, const struct options *options, struct probe
 	out->encounter.site = (char *)item->site;
 	out->expires.seconds = item->expires_s;
 	out->encounter.expires_at = item->expires_s ? &out->expires : NULL;
-	if (item->undated_ms) {
-		wire_set_time(&out->captured, item->undated_ms);
-		out->encounter.captured_at = &out->captured;
-	}
 	if (item->dated != DATED_LIST && item->dated != DATED_EXIF)
 		return;
 	/* A time from a zone further east may not have come here. A retry sends the same time. */

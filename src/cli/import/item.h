@@ -9,6 +9,8 @@
 #define ITEM_ZONE_S ROSTER_ZONE_S
 /* The reason for refusing a picture that may no longer be kept. */
 #define ITEM_EXPIRED "EXPIRED"
+/* The reason of an item without a date that is not stored, because it would replace a picture. */
+#define ITEM_UNDATED "UNDATED"
 /* The reason of an item that was erased earlier, unless it has another. It is no warning. */
 #define ITEM_ERASED "ERASED_BEFORE"
 /* The reasons of an item whose picture or face another subject has. The first is not stored. */
@@ -21,7 +23,7 @@ enum outcome {
 	OUTCOME_READY, /* a dry run would send it */
 	OUTCOME_CREATED,
 	OUTCOME_EXISTS,   /* the service has it already */
-	OUTCOME_OUTDATED, /* it has a newer capture, and the purpose keeps only that */
+	OUTCOME_OUTDATED, /* it has a capture that is or may be newer, and keeps only that */
 	OUTCOME_DUPLICATE,
 	OUTCOME_REFER,
 	OUTCOME_REFUSED,  /* the file or the row has to be corrected */
@@ -67,8 +69,6 @@ struct item {
 	int64_t captured_s;
 	int64_t expires_s; /* 0 if only the policy limits how long the picture is kept */
 	enum dated dated;
-	/* Of an undated file: the time that it has in the service, or is to get; 0 for now. */
-	int64_t undated_ms;
 
 	enum outcome outcome;
 	enum on_file on_file;
@@ -80,7 +80,7 @@ struct item {
 	bool is_witness; /* it is stored or erased, and is examined only to find its copies */
 	/* From the service's examination; zeros without one. The bytes are on the heap. */
 	ProtobufCBinaryData examined;
-	bool has_no_face, supersedes;
+	bool has_no_face, supersedes, needs_date;
 	const struct item *original; /* its subject's other file with this picture; or NULL */
 	enum alike alike;
 	char alike_subject[ID_RULE_ID_MAX + 1];
@@ -106,6 +106,7 @@ void item_warn(struct item *item, const char *reason, const char *format, ...)
 void item_end_extends_erased(struct item *item, const char *erased);
 void item_end_unreadable(struct item *item, int fault);
 void item_end_expired(struct item *item);
+void item_end_undated(struct item *item);
 void item_end_status(struct item *item, const struct biomatch_status *status);
 
 /* Returns whether the item has no outcome yet, and its picture is not known to be stored. */

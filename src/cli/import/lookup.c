@@ -79,9 +79,6 @@ static void lookup_found(struct item *item, const Biomatch__V1__Encounter *store
 	const char *fact = lookup_difference(item, stored);
 
 	snprintf(item->encounter, sizeof(item->encounter), "%s", stored->encounter_id);
-	if (item->dated == DATED_TODAY && stored->captured_at &&
-	    wire_time_ms(stored->captured_at, &item->undated_ms))
-		item->undated_ms = 0;
 	if (fact)
 		item_end(item, OUTCOME_EXISTS, "FACTS_DIFFER",
 			 "it is stored with another %s; change encounter %s with 'biomatch "
@@ -194,6 +191,7 @@ static void lookup_read_examination(const struct lookup_thread *t, struct item *
 		memcpy(item->examined.data, r->examined.data, r->examined.len);
 	item->has_no_face = !r->has_face;
 	item->supersedes = r->supersedes;
+	item->needs_date = r->needs_date;
 	if (r->likeness)
 		item_note_alike(item,
 				r->likeness == BIOMATCH__V1__LIKENESS__LIKENESS_SAME_PICTURE
@@ -315,24 +313,6 @@ static void lookup_share(struct lookup *lookup, size_t a_thread)
 	atomic_store(&lookup->next, 0);
 }
 
-/*
- * An undated file counts as captured when it is sent, so two of one subject would supersede each
- * other in every run. A file that was there when its sibling was stored is dated just before that.
- */
-static void lookup_date_by_sibling(const struct lookup *lookup, struct item *item)
-{
-	for (size_t i = 0; i < lookup->n; i++) {
-		const struct item *sibling = &lookup->items[i];
-
-		if (sibling->outcome == OUTCOME_EXISTS && sibling->undated_ms > item->undated_ms &&
-		    !strcmp(sibling->subject, item->subject) &&
-		    !strcmp(sibling->type, item->type) &&
-		    lookup_was_there(lookup->threads[0].worker.folder, item->file,
-				     sibling->undated_ms))
-			item->undated_ms = sibling->undated_ms - 1;
-	}
-}
-
 void lookup_items(struct lookup *lookup, struct item *items, size_t n)
 {
 	lookup->items = items;
@@ -356,10 +336,6 @@ void lookup_faces(struct lookup *lookup, struct item *items, size_t n)
 	lookup->visit = lookup_face;
 	if (!lookup->plan->unexamined)
 		lookup_share(lookup, LOOKUP_FACES_A_THREAD);
-	for (size_t i = 0; i < n; i++) {
-		if (item_is_new(&items[i]) && items[i].is_enrolled && items[i].dated == DATED_TODAY)
-			lookup_date_by_sibling(lookup, &items[i]);
-	}
 	lookup_mark_witnesses(lookup->plan, items, n);
 	lookup->wants = lookup_wants_witness;
 	lookup_share(lookup, LOOKUP_FACES_A_THREAD);

@@ -70,6 +70,10 @@ static int people_compare_rows(const void *left, const void *right)
 		return order;
 	if (item_listed_s(a) != item_listed_s(b))
 		return item_listed_s(a) > item_listed_s(b) ? -1 : 1;
+	/* An undated picture counts as today's once it is stored, and would keep a dated one out.
+	 */
+	if ((a->dated == DATED_TODAY) != (b->dated == DATED_TODAY))
+		return a->dated == DATED_TODAY ? 1 : -1;
 	return (a > b) - (a < b);
 }
 

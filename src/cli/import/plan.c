@@ -39,6 +39,7 @@ void plan_ask(struct plan *plan, struct folder_worker *worker)
 		plan->references = r->references;
 		plan->is_unsearched |= !r->searches;
 		plan->keeps_images = r->keeps_images;
+		plan->supersedes = r->supersedes;
 		plan_read_limit(r->pack_limit, &plan->by_pack);
 		plan_read_limit(r->measured_limit, &plan->measured);
 	}
@@ -56,7 +57,8 @@ void plan_check_room(struct plan *plan, struct folder *folder, const struct item
 		return;
 	for (size_t i = 0; i < n; i++)
 		after += item_is_new(&items[i]) && !items[i].original && !items[i].has_no_face &&
-			 !items[i].supersedes;
+			 !items[i].supersedes &&
+			 !(items[i].needs_date && items[i].dated == DATED_TODAY);
 	/* If the searches fail already, stopping would save none. */
 	if (*limit->purpose && before <= limit->references && after > limit->references &&
 	    !o->confirm) {

@@ -20,7 +20,7 @@ struct plan {
 	const char *unexamined; /* why the service examines no file; NULL if it does */
 	bool compares;          /* the files are few enough, and all form one batch */
 	bool is_unsearched;     /* the gallery is too large to be searched for each file */
-	bool keeps_images;
+	bool keeps_images, supersedes;
 	struct id_rule rule;
 	uint64_t references;
 	uint64_t rehearsed; /* the references that a dry run would have added so far */

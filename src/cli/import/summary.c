@@ -84,6 +84,7 @@ void summary_add(struct summary *summary, const struct item *item)
 	summary->skipped += item->outcome == OUTCOME_EXISTS && !item->sent;
 	summary->superseded += item->superseded;
 	summary->expired += !strcmp(item->reason, ITEM_EXPIRED);
+	summary->need_dates += !strcmp(item->reason, ITEM_UNDATED);
 	summary->images_added +=
 		item->image_added || (item->is_stored && item->outcome == OUTCOME_READY);
 	if (is_good)
@@ -231,10 +232,15 @@ static void summary_print_new(const struct summary *summary)
 		print_fact("undated",
 			   "%zu count as captured today; a list or --captured gives the real day",
 			   dated[DATED_TODAY]);
-	if (summary->counts[OUTCOME_OUTDATED])
+	if (summary->need_dates)
+		print_fact("need a date",
+			   "%zu are not stored, because they would replace a picture; give "
+			   "--captured or a list",
+			   summary->need_dates);
+	if (summary->counts[OUTCOME_OUTDATED] > summary->need_dates)
 		print_fact("outdated",
 			   "%zu are not stored: the subject has a newer capture of their type",
-			   summary->counts[OUTCOME_OUTDATED]);
+			   summary->counts[OUTCOME_OUTDATED] - summary->need_dates);
 	if (summary->superseded)
 		print_fact("superseded",
 			   "%zu encounters: the purpose keeps one of each type for a subject",

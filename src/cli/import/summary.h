@@ -17,8 +17,9 @@ struct summary {
 	size_t erased, returned;   /* items that were erased earlier; those of them that are new */
 	size_t printed, unprinted; /* lines about items */
 	size_t warnings, superseded, expired, images_added;
-	size_t alike;  /* items whose picture or face another subject has */
-	json_t *pairs; /* the first of those; NULL for none */
+	size_t need_dates; /* outdated items with the reason ITEM_UNDATED */
+	size_t alike;      /* items whose picture or face another subject has */
+	json_t *pairs;     /* the first of those; NULL for none */
 	char first_ids[SUMMARY_FIRST_IDS][ID_RULE_ID_MAX + 1];
 	size_t n_first_ids;
 	struct folder_tally tally;

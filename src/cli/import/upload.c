@@ -16,6 +16,9 @@ static void upload_read_response(struct item *item, const Biomatch__V1__EnrolRes
 			 "the face is not the one that the subject had; check the id");
 	else if (r->outcome == BIOMATCH__V1__ENROL_OUTCOME__ENROL_OUTCOME_CREATED)
 		item->outcome = OUTCOME_CREATED;
+	else if (r->reason == BIOMATCH__V1__REASON__REASON_NEWER_CAPTURE &&
+		 item->dated == DATED_TODAY)
+		item_end_undated(item);
 	else if (r->reason == BIOMATCH__V1__REASON__REASON_NEWER_CAPTURE)
 		item->outcome = OUTCOME_OUTDATED;
 	else if (r->outcome == BIOMATCH__V1__ENROL_OUTCOME__ENROL_OUTCOME_DUPLICATE)

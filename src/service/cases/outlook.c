@@ -52,7 +52,8 @@ static int outlook_find_superseded(struct service_call *call, struct db_txn *txn
 		error = remembered_read(call, txn, REMEMBERED_CASE_PREFIX, message->case_id, &face);
 	else if (write->kind == WRITE_KIND(MOVE) || write->kind == WRITE_KIND(MERGE))
 		error = outlook_load(call, txn, write->gallery, pending_source(message), &from);
-	*out = !error && face && face->write && outlook_has_type(has, face->write->encounter_type);
+	*out = !error && face && face->write && !face->write->is_undated &&
+	       outlook_has_type(has, face->write->encounter_type);
 	for (size_t i = 0; i < from.n; i++) {
 		if (write->kind == WRITE_KIND(MERGE) ||
 		    !strcmp(from.encounters[i].id, write->encounter_id))

@@ -5,6 +5,7 @@ import contextlib
 import glob
 import itertools
 import re
+import time
 import unittest
 
 import grpc
@@ -183,6 +184,8 @@ class Obstacles:
     def hold(self, scene):
         """The guard has acted if the old picture stays, although the same call erases it without a hold."""
         with contextlib.closing(Scene(self.site, scene.column, scene.rpc, scene.purpose)) as free:
+            if scene.rpc == "BulkEnrol":  # there, only a picture with a date replaces another
+                free.more = scene.more = {**scene.more, "encounter": {"encounter_id": "new", "captured_at": {"seconds": int(time.time()) + 240}}}
             old = free.enrol().encounters()["old"]
             self.site.assertEqual(free.call(), THROUGH)
             erases = free.encounters().get("old") != old

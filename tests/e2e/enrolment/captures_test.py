@@ -34,7 +34,8 @@ DAY = 86400
 
 class Captures(Lanes):
     policy = (POLICY + PURPOSE % ("plain", "faces_differ: store") + PURPOSE % ("newest", "supersede: true, retention: 100d")
-              + PURPOSE % ("strict", "cases: {open: [faces_differ], keep: 1h}") + PURPOSE % ("caseless", "faces_differ: refer"))
+              + PURPOSE % ("strict", "cases: {open: [faces_differ], keep: 1h}") + PURPOSE % ("caseless", "faces_differ: refer")
+              + PURPOSE % ("arrivals", "supersede: true, cases: {open: [faces_differ], keep: 1h}"))
 
     def setUp(self):
         super().setUp()
@@ -55,7 +56,7 @@ class Captures(Lanes):
     def left(self, subject, **fields):
         return sorted(one.encounter_id for one in self.rpc("GetSubject", subject_id=subject, **fields).encounters)
 
-    def import_list(self, purpose, status, *rows):
+    def import_list(self, purpose, status, *rows, more=()):
         """Each row is a file's name, its picture, the subject and the day."""
         os.makedirs(self.path("photos"), exist_ok=True)
         for name, data, *_ in rows:
@@ -63,7 +64,7 @@ class Captures(Lanes):
                 with open(self.path("photos/" + name), "wb") as file:
                     file.write(data)
         self.write("list.csv", "file,subject,captured\n" + "".join("%s,%s,%s\n" % (row[0], *row[2:]) for row in rows))
-        self.biomatch("enrol", "people", "photos", "--list=list.csv", "--jobs=1", "--purpose=" + purpose, status=status)
+        self.biomatch("enrol", "people", "photos", "--list=list.csv", "--jobs=1", "--purpose=" + purpose, "--report=list.report.csv", *more, status=status)
         with open(self.path("list.report.csv"), encoding="utf-8-sig") as file:
             return [(row["outcome"], row["reason"]) for row in csv.DictReader(file)]
 
@@ -119,19 +120,45 @@ class NewestTest(Captures):
             return time.strftime("%Y-%m-%d", time.gmtime(self.today - age * DAY))
         rows = [("1.jpg", self.ada[0], "dated", day(2)), ("2.jpg", self.ada[1], "dated", day(9)),
                 ("3.jpg", self.ada[0], "undated", ""), ("4.jpg", self.ada[1], "undated", "")]
-        # Both subjects have the same pictures, which the status 3 reports.
-        self.assertEqual([outcome for outcome, _ in self.import_list("newest", 3, *rows)][:2], ["CREATED", "OUTDATED"])
+        self.assertEqual(self.import_list("newest", 3, *rows[2:], more=["--dry-run"]), [("READY", ""), ("OUTDATED", "UNDATED")])
+        shutil.rmtree(self.path("photos"))
+        self.assertEqual([outcome for outcome, _ in self.import_list("newest", 3, *rows)], ["CREATED", "OUTDATED"] * 2)
         first = self.left("dated"), self.left("undated")
         again = self.import_list("newest", 3, *rows)
         self.assertEqual(sorted(outcome for outcome, _ in again), ["EXISTS", "EXISTS", "OUTDATED", "OUTDATED"])
         self.assertEqual((self.left("dated"), self.left("undated")), first)
-        self.assertEqual(self.import_list("newest", 3, rows[3], ("5.jpg", self.ada[0], "undated", ""))[1], ("CREATED", "PICTURE_SHARED"))
+
+    def test_an_undated_file_replaces_no_picture(self):
+        self.put("ada", self.young, "arrival", "newest", 9, "")
+        rows = [("1.jpg", self.ada[1], "ada", ""), ("2.jpg", self.strangers[0], "bea", "")]
+        for is_held in False, True:
+            for more in ["--dry-run"], []:
+                self.assertEqual(self.import_list("newest", 3, rows[0], more=more), [("OUTDATED", "UNDATED")])
+            self.assertEqual(self.left("ada"), ["arrival"])
+            self.rpc("ReleaseLegalHold" if is_held else "PlaceLegalHold", subject_id="ada", matter="court")
+        self.assertRegex(self.biomatch("enrol", "people", "photos", "--list=list.csv", "--purpose=newest", status=3), "1.jpg: not stored.*--captured")
+        self.assertEqual(self.import_list("newest", 0, *rows, more=["--captured=-1d"]), [("CREATED", "")] * 2)
+        self.assertNotIn("arrival", self.left("ada"))
 
 
 class FurtherFaceTest(Captures):
     def decide(self, case_id, finding):
         self.rpc("ClaimCase", case_id=case_id, officer="Chan")
-        self.rpc("DecideCase", case_id=case_id, officer="Chan", finding=finding)
+        return self.rpc("DecideCase", case_id=case_id, officer="Chan", finding=finding)
+
+    def test_no_verdict_lets_an_undated_picture_replace_another(self):
+        def in_bulk(face, kind):
+            request = enrolment.BulkEnrolRequest(purpose="arrivals", gallery="people", subject_id="ada", reference=face,
+                                                 encounter={"encounter_id": "undated " + kind, "encounter_type": kind})
+            [answer] = self.office.channel.stream_stream(ENROLMENT + "BulkEnrol")(iter([request.SerializeToString()]))
+            return enrolment.BulkEnrolResponse.FromString(answer).response
+        self.put("ada", self.young, "arrival", "arrivals", 9)
+        self.assertEqual(in_bulk(self.old, "card").reason, NEWER)
+        self.assertEqual(in_bulk(self.old, "visa").outcome, CREATED)
+        write = self.decide(in_bulk(self.bea, "card").case_id, cases.CASE_FINDING_SAME).decided.write
+        self.assertEqual((write.cause, self.left("ada")), ("NEWER_CAPTURE", ["arrival", "undated visa"]))
+        # A counter's picture without a time is one of this moment.
+        self.assertEqual(self.rpc("Enrol", "arrivals", subject_id="ada", reference=self.old, encounter={"encounter_type": "card"}).superseded, 1)
 
     def writes(self, purpose):
         """Each way in which a subject with Ada's face gets Bea's."""

@@ -27,13 +27,28 @@ static bool newest_is_beaten(const struct gallery_faces *has, const struct galle
 	return false;
 }
 
+bool newest_needs_date(const struct gallery_faces *has, const char *type)
+{
+	for (size_t i = 0; i < has->n; i++) {
+		if (!strcmp(has->encounters[i].type, type) &&
+		    has->encounters[i].expires_ms > clock_earliest_ms())
+			return true;
+	}
+	return false;
+}
+
 int newest_check(const struct service_call *call, const struct gallery_faces *has,
 		 const struct gallery_encounter *coming)
 {
 	const struct gallery_encounter *replaced = gallery_faces_find(has, coming->id);
 	const int64_t now_ms = clock_wall_ms();
 
-	if (!call->admission->targets->rules.supersede || has->is_held)
+	if (!call->admission->targets->rules.supersede)
+		return 0;
+	/* A hold would keep both pictures, but gates would take the undated one for the newest. */
+	if (call->admission->is_undated && newest_needs_date(has, coming->type))
+		return BM_ENEWER;
+	if (has->is_held)
 		return 0;
 	if (replaced && newest_counts(replaced, now_ms) &&
 	    replaced->captured_ms > coming->captured_ms)

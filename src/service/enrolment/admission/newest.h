@@ -9,7 +9,10 @@
 #include "service/core/call.h"
 #include "store/gallery/faces.h"
 
-/* BM_ENEWER if an encounter that is about to come would replace a newer capture. */
+/* Returns whether a subject has a picture that keeps an import's undated one of this type out. */
+bool newest_needs_date(const struct gallery_faces *has, const char *type);
+/* BM_ENEWER if an encounter that is about to come would replace a capture that is or may be newer.
+ */
 int newest_check(const struct service_call *call, const struct gallery_faces *has,
 		 const struct gallery_encounter *coming) BM_MUST_CHECK;
 /*

@@ -63,6 +63,7 @@ int pending_keep(struct service_call *call, Biomatch__V1__Case *message,
 	kept->source_sum = pending_source_sum(write);
 	kept->asks_search = write->asks_search;
 	kept->skips_known = write->skips_known;
+	kept->is_undated = write->is_undated;
 	kept->encounter_type = write->encounter.type;
 	kept->site = write->encounter.site;
 	kept->captured_ms = write->encounter.captured_ms;
@@ -102,6 +103,7 @@ static void pending_restate(const Biomatch__V1__Case *message,
 						.inactive = kept->inactive},
 				  .asks_search = kept->asks_search,
 				  .skips_known = kept->skips_known,
+				  .is_undated = kept->is_undated,
 				  .galleries = kept->galleries,
 				  .n_galleries = kept->n_galleries,
 				  .others = kept->other_galleries,

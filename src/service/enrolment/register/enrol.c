@@ -132,16 +132,18 @@ static int enrol_prepare(struct service_call *call)
 	error = enrol_allow(call, request) ?: resend_prepare(call);
 	if (error)
 		return error;
-	enrol->write = (struct admission){.kind = WRITE_KIND(ENROL),
-					  .gallery = request->gallery,
-					  .subject = request->subject_id,
-					  .probe = request->capture ? &compare->reference
-								    : &compare->probe,
-					  .asks_search = request->refuse_duplicates,
-					  .skips_known = request->skip_known,
-					  .needs_match = call->purpose->enrols_matched &&
-							 !request->capture && !request->document,
-					  .verdict = "CREATED"};
+	enrol->write = (struct admission){
+		.kind = WRITE_KIND(ENROL),
+		.gallery = request->gallery,
+		.subject = request->subject_id,
+		.probe = request->capture ? &compare->reference : &compare->probe,
+		.asks_search = request->refuse_duplicates,
+		.skips_known = request->skip_known,
+		.is_undated =
+			call->stream && !(request->encounter && request->encounter->captured_at),
+		.needs_match =
+			call->purpose->enrols_matched && !request->capture && !request->document,
+		.verdict = "CREATED"};
 	error = admission_prepare(call, &enrol->write);
 	if (!error)
 		error = enrol_prepare_encounter(call, request->encounter, &enrol->write);

@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "examined.h"
 #include "policy/galleries.h"
+#include "service/enrolment/admission/newest.h"
 #include "service/matching/decide/match.h"
 #include "service/matching/decide/probe.h"
 #include "store/gallery/faces.h"
@@ -118,6 +119,7 @@ static int examine_own_faces(struct examine *e, const Biomatch__V1__ExamineFileR
 		return error == BM_ECORRUPT ? 0 : error;
 	for (size_t i = 0; supersedes && !has.is_held && i < has.n; i++)
 		e->out.supersedes |= !strcmp(has.encounters[i].type, request->encounter_type);
+	e->out.needs_date = supersedes && newest_needs_date(&has, request->encounter_type);
 	if (!copy)
 		return 0;
 	if (e->may_read) {

@@ -1,6 +1,7 @@
 /* PlanImport: what an import has to know of its gallery before it stores anything. */
 #include "biomatch/v1/enrolment_service.pb-c.h"
 #include "examined.h"
+#include "policy/galleries.h"
 #include "service/matching/decide/match.h"
 
 struct import_plan {
@@ -54,6 +55,8 @@ static int import_plan_read(struct service_call *call, struct outcome *outcome)
 	out->references = plan->gallery.encounters;
 	out->searches = plan->gallery.encounters <= EXAMINED_MAX_SEARCHED;
 	out->keeps_images = call->purpose->keep_image != POLICY_KEEP_NOTHING;
+	out->supersedes =
+		policy_admission(call->policy->policy, call->purpose, plan->gallery.name).supersede;
 	out->pack_limit = import_plan_report_limit(&plan->limits.by_pack, &plan->by_pack);
 	if (plan->limits.calibrated.can_measure)
 		out->measured_limit =

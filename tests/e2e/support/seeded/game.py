@@ -2,6 +2,7 @@
 
 A new feature adds its steps here, their weights to chance.py, its rules to plain.py and its reads to reads.py.
 """
+import contextlib
 import hashlib
 import os
 
@@ -44,9 +45,19 @@ class Writes(Table):
         new = Encounter(encounter, self.faces.face(face), kind, captured, periods and self.period + periods)
         expiry = {"expires_at": {"seconds": self.end(new.expires)}} if periods else {}
         by_policy = unique and purpose == "plain"  # the purpose asks for the search, in place of the caller
-        answer = self.to_subject(rpc, gallery, subject, refuse_duplicates=unique and not by_policy,
-                                 **self.facts(encounter, face, "searched" if by_policy else purpose, captured, encounter_type=kind, **expiry))
-        self.agree(answer, lambda model: model.galleries[gallery].enrol(getattr(answer, "case_id", ""), subject, Write(subject, None, [new], unique), purpose))
+        write = Write(subject, None, [new], unique)
+        facts = self.facts(encounter, face, "searched" if by_policy else purpose, captured, encounter_type=kind, **expiry)
+        # The model has no time for a picture that is stored as today's. So only a picture that stays out comes without its date.
+        is_undated = rpc == "BulkEnrol" and captured >= 20 and self.stays_out_undated(gallery, write, purpose)
+        if is_undated:
+            del facts["encounter"]["captured_at"]
+        answer = self.to_subject(rpc, gallery, subject, refuse_duplicates=unique and not by_policy, **facts)
+        self.agree(answer, lambda model: model.galleries[gallery].enrol(getattr(answer, "case_id", ""), subject, write, purpose, is_undated))
+
+    def stays_out_undated(self, gallery, write, purpose):
+        with contextlib.suppress(Refused):
+            return self.model.galleries[gallery].copy().enrol("", write.subject, write, purpose, True) == "NEWER_CAPTURE"
+        return False
 
     def replace(self, gallery, subject, encounter, face, captured, purpose):
         self.agree(self.to_subject("UpdateEncounter", gallery, subject, **self.facts(encounter, face, purpose, captured)),

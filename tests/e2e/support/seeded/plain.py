@@ -325,7 +325,7 @@ class Gallery:
         return faces_of(made) == faces_of(write) or (
             made.encounters[0].id == write.encounters[0].id and self.on_file(has) and not self.fails(subject, write.encounters, has))
 
-    def enrol(self, name, subject, write, purpose):
+    def enrol(self, name, subject, write, purpose, is_undated=False):
         (new,), has = write.encounters, self.encounters(subject)
         if any(self.repeats(subject, write, made) for made in self.applied(subject)):
             return "done"
@@ -333,6 +333,8 @@ class Gallery:
             raise Refused("ALREADY_EXISTS")
         if reason := self.admit(name, write, has, purpose):
             return reason
+        if is_undated and purpose == "newest" and any(not self.is_due(one) for one in self.rivals_of(subject, new)):
+            return "NEWER_CAPTURE"
         differs = self.differ([new], has)
         supersedes = purpose == "newest" and subject not in self.holds
         if supersedes and self.is_late(subject, new):

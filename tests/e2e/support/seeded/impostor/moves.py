@@ -135,7 +135,8 @@ class Endpoints(Refereed):
         elif document:
             fields["document"] = {"picture": self.capture(document)}
         answer = self.send("BulkEnrol" if form == "bulk" else "Enrol", [face_of(look)], document, fields)
-        assert is_created(answer) == goes_on(answer) == bool(self.new), "the answer does not say what was stored"
+        stays_out = form == "bulk" and getattr(answer, "reason", 0) == common.REASON_NEWER_CAPTURE  # it has no date
+        assert is_created(answer) == (goes_on(answer) and not stays_out) == bool(self.new), "the answer does not say what was stored"
         if desk == "kiosk" and not document and answer.case_id and self.referee.files[answer.case_id].case.HasField("write"):  # a verdict would store the face
             self.referee.check_kiosk(fields["who"], face_of(look))
         if form == "caught" and answer.reason == common.REASON_PRESENTATION_ATTACK:
