@@ -1,6 +1,7 @@
 /* The jobs that erase cases when their time is over. */
 #include "base/clock.h"
 #include "offer.h"
+#include "service/core/expiring.h"
 #include "service/matching/standing/blocking.h"
 
 #define OLD_CASES_AT_ONCE   8
@@ -44,8 +45,8 @@ static bool old_cases_are_due(void *ctx, struct db_txn *txn)
 {
 	char id[CASE_ID_LEN + 1] = "", name[ITEM_NAME_LEN] = OFFER_END_PREFIX;
 
-	(void)ctx;
-	return old_cases_next_item(txn, OFFER_END_PREFIX, name) || old_cases_next(txn, id);
+	return !expiring_is_paused(ctx, txn) &&
+	       (old_cases_next_item(txn, OFFER_END_PREFIX, name) || old_cases_next(txn, id));
 }
 
 /* The id says when a case ends, so a damaged one is erased on time, too. */
@@ -85,6 +86,8 @@ static int old_cases_step(struct job_step *step)
 	unsigned n = 0;
 	int error = 0;
 
+	if (expiring_is_paused(step->ctx, txn))
+		return txn->error;
 	for (; !error && n < OLD_CASES_AT_ONCE && old_cases_next_item(txn, OFFER_END_PREFIX, name);
 	     n++)
 		error = old_cases_end_unneeded(step->ctx, txn, name);
@@ -124,15 +127,15 @@ static bool old_cases_have_strays(void *ctx, struct db_txn *txn)
 {
 	char name[ITEM_NAME_LEN];
 
-	(void)ctx;
-	return old_cases_next_stray(txn, name);
+	return !expiring_is_paused(ctx, txn) && old_cases_next_stray(txn, name);
 }
 
 static int old_cases_erase_stray(struct job_step *step)
 {
 	char name[ITEM_NAME_LEN];
 
-	step->more = old_cases_next_stray(step->txn, name);
+	step->more =
+		!expiring_is_paused(step->ctx, step->txn) && old_cases_next_stray(step->txn, name);
 	return step->more ? items_remove(step->ctx, step->txn, name) : step->txn->error;
 }
 

@@ -92,9 +92,9 @@ class Clocks(Lasting):
     def test_a_restored_store_is_safe_from_its_first_start(self):
         site, copy = self.fill(Site(self, "one")), Site(self, "copy")
         copy.environment = moved_clock("+200d")
-        self.erases_nothing(self.serve(copy.copy_from(site)))
-        self.close_replay(self.move(copy, 0).daemon)
-        self.is_unharmed(copy)
+        self.close_replay(self.serve(copy.copy_from(site)).daemon)
+        self.erases_nothing(copy)
+        self.is_unharmed(self.move(copy, 0))
 
     def test_ordinary_stops_need_nobody(self):
         site = self.fill(Site(self, "one"))

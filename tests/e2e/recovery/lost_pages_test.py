@@ -184,6 +184,7 @@ class LostPages(Served):
         leaf = file.middle("images", LEAF)
         file.zero(leaf)
         self.serve()
+        self.close_replay(self.daemon)
         wait_for(lambda: not getattr(self.desk("Admin.RunRetention", purpose="office"), "more", True), "the expiry")
         left = self.desk.does("Admin.GetGallery", purpose="office", name="people").gallery.subjects
         self.assertIn(left - HELD, range(1, len(list(file.nodes(leaf))) + 40))

@@ -7,6 +7,7 @@
 #include "base/steady.h"
 #include "biomatch/v1/admin_service.pb-c.h"
 #include "service/core/audit_entry.h"
+#include "service/core/expiring.h"
 #include "store/db/pages.h"
 #include "store/gallery/mend.h"
 
@@ -112,6 +113,10 @@ static int retention_step(struct job_step *step)
 	/* One at a time while decisions wait for the writer. */
 	const unsigned max = writer_is_gentle(service->options.writer) ? 1 : ERASED_AT_ONCE;
 
+	if (expiring_is_paused(service, step->txn)) {
+		service->expired = 0;
+		return 0;
+	}
 	return retention_erase_due(service, step->txn, max, &service->expired, &step->more);
 }
 
@@ -125,13 +130,16 @@ static void retention_done(void *ctx, int error)
 
 static bool retention_is_due(void *ctx, struct db_txn *txn)
 {
-	return gallery_has_expired(((struct service *)ctx)->options.store, txn,
-				   clock_earliest_ms());
+	const struct service *service = ctx;
+
+	return !expiring_is_paused(service, txn) &&
+	       gallery_has_expired(service->options.store, txn, clock_earliest_ms());
 }
 
 static uint64_t retention_backlog(void *ctx, struct db_txn *txn)
 {
-	(void)ctx;
+	if (expiring_is_paused(ctx, txn))
+		return 0;
 	return gallery_count_expired(txn, clock_earliest_ms(), BACKLOG_COUNTED);
 }
 
@@ -206,6 +214,8 @@ static int run_retention(struct service_call *call, struct db_txn *txn, struct o
 
 	if (!out)
 		return BM_ENOMEM;
+	if (expiring_is_paused(call->service, txn))
+		return BM_EREPLAYDUE;
 	outcome->response = &out->base;
 	/* Each has an entry of its own. */
 	error = retention_erase_due(call->service, txn, ERASED_BY_CALL, &out->erased, &more);
