@@ -10,7 +10,7 @@ PURPOSE = "src/policy/purpose.yaml"
 GALLERY = "src/policy/gallery.yaml"
 RULES = "src/cli/evaluate/rules.c"
 KINDS_WITH_TIMES = ("time", "attempts", "searches", "cases", "reference_ages")
-REPLAYS = ("nothing", "repeated", "tasks", "protections", "case", "listed")
+REPLAYS = ("nothing", "repeated", "protections", "case", "listed")
 # Finds the operation of an entry that the daemon writes by itself.
 OWN_ENTRY = re.compile(r'(?:entry\.operation = |_entry_leave\(|_leave_entry\()[^;"{]*"([a-z_]+)"')
 

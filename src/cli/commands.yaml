@@ -1639,19 +1639,26 @@ commands:
       It also repeats deactivations, standing referrals, barred ids, look-alikes, liveness thresholds, revocation lists
       and ended sign-ins, unless they were changed again later. It lists all other lost writes.
 
+      It places and releases the lost legal holds, in their order among the erasures. The audit log has only a hash of
+      the matter, so such a hold is listed as `sha256:` and that hash. `subject release` accepts the matter's name, and
+      `subject hold` gives the hold its name back. If no replay is due, a release is only listed.
+
       A FILE is an export, or a folder or file of `audit archive`; these are checked against `--public-key`. Or it has
       the lines of `audit follow`, which are not signed: plain or compressed by gzip, behind a syslog header, inside
       other JSON, or in a cell of CSV. Files may overlap, and may come in any order and from several nodes. A line
       whose fields were changed counts as damaged, and is not used.
 
-      The exit status is 3 if something is left to a person. That is a lost write that is not repeated, a hold to place
-      or to release, a subject whose erasure is held or unclear, or entries that are damaged or missing in the files.
-      An erasure is unclear if the subject was merged or moved after the restore, for example. An encounter that a lost
-      enrolment had superseded stays until that enrolment is sent again.
+      The exit status is 3 if something is left to a person. That is a lost write that is not repeated, a hold of
+      somebody who is not enrolled yet, a hold to release, a subject whose erasure is held or unclear, or entries that
+      are damaged or missing in the files. An erasure is unclear if the subject was merged or moved after the restore,
+      for example. An encounter that a lost enrolment had superseded stays until that enrolment is sent again.
 
       After a restore or a load, calls that use stored faces fail with REPLAY_DUE, because erased people may be back. A
       replay ends that if it prints no warning, and leaves no erasure held, unclear or damaged. `--close`, without
       files, ends it on your word, and needs only the operation `admin`.
+
+      Until then, no encounter and no case is erased by time, because a lost hold may keep it. `--close` says how many
+      encounters then expire. With `--dry-run`, it only counts them.
 
   audit show:
     usage: FILE [SEQUENCE]

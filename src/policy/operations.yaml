@@ -11,7 +11,6 @@
 # the protos, and in lower case every entry that the daemon writes by itself:
 #   nothing      it writes nothing that is missed, or its writes have entries of their own
 #   repeated     the replay repeats it; it needs a row in src/cli/audit/audit_replay_kinds.c
-#   tasks        the same, but the replay only names each subject, and a person repeats it
 #   protections  all its writes leave entries `protection`, which are repeated (src/service/core/protections.h)
 #   case         a decision, which is listed if it has opened or joined a case
 #   listed       the replay lists it with this advice
@@ -110,7 +109,7 @@ hold:
   text: legal holds, which keep a subject from being erased
   replay:
     nothing: [ListLegalHolds]
-    tasks: [PlaceLegalHold, ReleaseLegalHold]
+    repeated: [PlaceLegalHold, ReleaseLegalHold, hold, release]
 image:
   traits: [gallery, desk]
   text: the stored picture of an encounter

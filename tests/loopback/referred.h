@@ -127,8 +127,8 @@ static char *referred_open(struct loopback *l, Biomatch__V1__EnrolRequest reques
 }
 
 /* Finds that the case's candidate is another person. Returns the decided case. */
-static const Biomatch__V1__Case *referred_allow(struct loopback *l, char *case_id,
-						const char *candidate)
+static inline const Biomatch__V1__Case *referred_allow(struct loopback *l, char *case_id,
+						       const char *candidate)
 {
 	Biomatch__V1__DecideCaseRequest request = BIOMATCH__V1__DECIDE_CASE_REQUEST__INIT;
 	Biomatch__V1__CandidateFinding finding = BIOMATCH__V1__CANDIDATE_FINDING__INIT;
@@ -148,7 +148,7 @@ static const Biomatch__V1__Case *referred_allow(struct loopback *l, char *case_i
 }
 
 /* Returns the RPC with this number among those of all features, or NULL after the last. */
-static const struct rpc *referred_rpc(size_t number)
+static inline const struct rpc *referred_rpc(size_t number)
 {
 	for (const struct feature *const *feature = service_features; *feature; feature++) {
 		for (const struct rpc *const *rpc = (*feature)->rpcs; *rpc; rpc++) {
@@ -160,8 +160,8 @@ static const struct rpc *referred_rpc(size_t number)
 }
 
 /* Begins a call that passes no stage, for one function of the service. Deinitialise its arena. */
-static void referred_begin_call(struct loopback *l, const struct rpc *rpc, void *request,
-				struct service_call *out)
+static inline void referred_begin_call(struct loopback *l, const struct rpc *rpc, void *request,
+				       struct service_call *out)
 {
 	*out = (struct service_call){
 		.service = l->service, .rpc = rpc, .pack = l->pack, .request.message = request};

@@ -71,6 +71,10 @@ static int replay_print(const struct replay *replay)
 		if (replay->protections)
 			print_fact(o->dry_run ? "would repeat" : "repeated",
 				   "protections: %" PRIu64, replay->protections);
+		if (replay->holds || replay->releases)
+			print_fact(o->dry_run ? "would repeat" : "repeated",
+				   "legal holds: %" PRIu64 ", releases: %" PRIu64, replay->holds,
+				   replay->releases);
 		if (reaches)
 			print_fact("up to", "%s; the files have no later lost entry", reaches);
 		if (replay->is_awaited && !o->dry_run)
@@ -79,18 +83,20 @@ static int replay_print(const struct replay *replay)
 				   "erasure undone, or until `audit replay --close`");
 		return EXIT_DONE;
 	}
-	root = json_pack("{s:I,s:I,s:I,s:s*,s:O,s:O,s:I,s:O,s:b}", "encounters",
+	root = json_pack("{s:I,s:I,s:I,s:s*,s:O,s:O,s:I,s:O,s:b,s:I,s:I}", "encounters",
 			 (json_int_t)replay->encounters, "subjects", (json_int_t)replay->subjects,
 			 "galleries", (json_int_t)replay->galleries, "up_to", reaches, "tasks",
 			 replay->tasks, "warnings", replay->warnings, "protections",
 			 (json_int_t)replay->protections, "not_repeated", replay->listed,
-			 "awaits_replay", replay->is_awaited);
+			 "awaits_replay", replay->is_awaited, "holds", (json_int_t)replay->holds,
+			 "releases", (json_int_t)replay->releases);
 	result = json_print(root, 0);
 	json_decref(root);
 	return result;
 }
 
-/* Lost enrolments and holds do not count here: the service waits only because of erased people. */
+/* Lost enrolments do not count here, nor do the holds that wait for them: those keep nothing yet.
+ */
 static bool replay_settles_erasures(const struct replay *replay)
 {
 	const struct options *o = &replay->cli->options;
@@ -116,6 +122,7 @@ static int replay_files(struct replay *replay)
 
 static int replay_close(struct replay *replay)
 {
+	const struct options *o = &replay->cli->options;
 	const bool was_awaited = replay->is_awaited;
 	const int result =
 		was_awaited ? replay_end(replay, BIOMATCH__V1__REPLAY_END__REPLAY_END_DECLARED)
@@ -123,11 +130,19 @@ static int replay_close(struct replay *replay)
 
 	if (result)
 		return result;
-	if (replay->cli->options.json)
-		return json_tell(json_pack("{s:b}", "closed", was_awaited));
-	puts(was_awaited
-		     ? "The replay is closed, and the audit log says so. Stored faces decide again."
-		     : "This daemon awaits no replay.");
+	if (o->json)
+		return json_tell(json_pack("{s:b,s:I}", "closed", was_awaited && !o->dry_run,
+					   "expired", (json_int_t)replay->expired));
+	if (!was_awaited) {
+		puts("This daemon awaits no replay.");
+		return EXIT_DONE;
+	}
+	if (!o->dry_run)
+		puts("The replay is closed, and the audit log says so. Stored faces decide again.");
+	print_fact(o->dry_run ? "would expire" : "expires now",
+		   "encounters: %" PRIu64 ", and the cases whose time is over; a legal hold that "
+		   "was lost does not keep them",
+		   replay->expired);
 	return EXIT_DONE;
 }
 
@@ -137,7 +152,7 @@ int run_audit_replay(struct cli *cli)
 	struct replay replay = {.cli = cli};
 	int result;
 
-	if (o->close ? o->n_args || o->dry_run || o->from_s : !o->n_args)
+	if (o->close ? o->n_args || o->from_s : !o->n_args)
 		return audit_failf(cli, EXIT_USAGE, 0,
 				   "give the files of the lost entries, or --close alone");
 	replay.warnings = json_array();

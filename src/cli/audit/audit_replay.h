@@ -42,7 +42,8 @@ struct replay {
 	bool is_same_log;        /* the files join the service's log where it was last restored */
 	int64_t reaches_ms;      /* the last lost entry of the files; 0 if they have none */
 	json_t *warnings, *tasks;
-	uint64_t encounters, subjects, galleries, protections;
+	uint64_t encounters, subjects, galleries, protections, holds, releases;
+	uint64_t expired; /* encounters that are erased once the wait has ended */
 };
 
 /* Copies an element to the end of an array. */
@@ -84,7 +85,7 @@ int64_t replay_since_ms(const struct replay *replay, const struct audit_restored
 int replay_read(struct replay *replay) BM_MUST_CHECK;
 /* audit_replay_send.c: has the service find their subjects and repeat them. */
 int replay_send(struct replay *replay) BM_MUST_CHECK;
-/* Ends the service's warning. */
+/* Ends the service's warning, unless this is a dry run, and counts what has expired. */
 int replay_end(struct replay *replay, Biomatch__V1__ReplayEnd why) BM_MUST_CHECK;
 
 #endif

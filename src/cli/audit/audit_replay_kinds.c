@@ -21,6 +21,8 @@ static const struct replay_kind {
 	{"UpdateEncounterGalleries", ACTION(PLACE), OF_ENCOUNTER, NULL},
 	{"PlaceLegalHold", ACTION(HOLD), OF_SUBJECT, NULL},
 	{"ReleaseLegalHold", ACTION(RELEASE), OF_SUBJECT, NULL},
+	{"hold", ACTION(HOLD), OF_SUBJECT, NULL},
+	{"release", ACTION(RELEASE), OF_SUBJECT, NULL},
 	{"UpdateEncounterStatus", ACTION(DEACTIVATE), OF_ENCOUNTER, "INACTIVE"},
 	{"UpdateEncounterStatus", ACTION(ACTIVATE), OF_ENCOUNTER, "ACTIVE"},
 	{"UpdateEncounter", ACTION(DEACTIVATE), OF_ENCOUNTER, "INACTIVE"},
@@ -57,6 +59,9 @@ static bool replay_is_complete(const struct replay_kind *kind,
 		if (entry->named_subjects[i].len != KEYS_PSEUDONYM_LEN)
 			return false;
 	}
+	if ((kind->action == ACTION(HOLD) || kind->action == ACTION(RELEASE)) &&
+	    (!entry->n_inputs || entry->inputs[0].len != AUDIT_HASH_LEN))
+		return false;
 	if (kind->scope == OF_RECORD)
 		return entry->replay && entry->replay->record.len == KEYS_PSEUDONYM_LEN &&
 		       entry->n_galleries <= 1 &&

@@ -64,8 +64,8 @@ static void replay_print_task(const Biomatch__V1__RecoveryTask *task)
 	/* In the order of RecoveryTaskKind. */
 	static const char *const texts[][2] = {
 		{"look at", "this program is too old to say why"},
-		{"lost hold", "place it again"},
-		{"released", "a hold was released; release it again if it stands"},
+		{"lost hold", "not placed; enrol the subject, and repeat this command"},
+		{"released", "a hold that was released stands again; release it"},
 		{"held", "not erased; release the hold, and repeat this command"},
 		{"unclear", "may have data that was erased; look at it, and delete that by hand"},
 		{"damaged", "its record is damaged; erase it by hand"},
@@ -93,6 +93,8 @@ int replay_count(struct replay *replay, const Biomatch__V1__RepeatErasuresRespon
 	replay->subjects += response->subjects;
 	replay->galleries += response->galleries;
 	replay->protections += response->protections;
+	replay->holds += response->holds;
+	replay->releases += response->releases;
 	for (size_t i = 0; i < response->n_tasks; i++) {
 		const Biomatch__V1__RecoveryTaskKind kind = response->tasks[i]->kind;
 

@@ -55,11 +55,14 @@ static bool replay_is_before(const struct replay_reading *r, int64_t ms,
 
 /* Copies the fields that the service needs into the arena. */
 static int replay_copy_fields(struct arena *arena, const Biomatch__V1__AuditEntry *from,
-			      Biomatch__V1__LostEntry *to)
+			      Biomatch__V1__LostAction action, Biomatch__V1__LostEntry *to)
 {
 	const Biomatch__V1__LostEntry *copy;
 
 	biomatch__v1__lost_entry__init(to);
+	to->action = action;
+	if (action == ACTION(HOLD) || action == ACTION(RELEASE))
+		to->matter = from->inputs[0];
 	to->galleries = from->galleries;
 	to->n_galleries = from->n_galleries;
 	to->subject = from->subject;
@@ -87,8 +90,8 @@ static int replay_add_event(struct replay_reading *r, const Biomatch__V1__AuditE
 {
 	struct replay *replay = r->replay;
 	struct replay_event *event = arena_alloc(&replay->arena, sizeof(*event));
-	const int error =
-		event ? replay_copy_fields(&replay->arena, entry, &event->message) : BM_ENOMEM;
+	const int error = event ? replay_copy_fields(&replay->arena, entry, action, &event->message)
+				: BM_ENOMEM;
 
 	if (error)
 		return cli_fail_file(replay->cli, "keep the entries", error);
@@ -97,7 +100,6 @@ static int replay_add_event(struct replay_reading *r, const Biomatch__V1__AuditE
 	event->receipt.hash =
 		(ProtobufCBinaryData){AUDIT_HASH_LEN, memcpy(event->hash, hash, AUDIT_HASH_LEN)};
 	event->message.receipt = &event->receipt;
-	event->message.action = action;
 	event->message.is_kept = is_kept;
 	event->time_ms = audit_time_ms(entry->time);
 	event->has_whole_seconds = r->has_whole_seconds;

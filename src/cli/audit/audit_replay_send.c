@@ -1,11 +1,14 @@
 /*
  * Sends lost entries to the service. Subjects that moves have joined form a group, whose entries go
  * into one call. A deleted gallery is emptied subject by subject, so that newcomers can stay.
+ * The releases of holds come before all erasures, and the holds after them.
  */
 #include <inttypes.h>
 #include <stdlib.h>
 
 #include "audit_replay.h"
+
+#define PART(name) BIOMATCH__V1__REPLAY_PART__REPLAY_PART_##name
 
 #define PREFIX_LEN 8
 /* Pseudonyms that one pass over a gallery looks for. */
@@ -21,7 +24,8 @@ static const struct method repeat_method = {WIRE_RPC(RecoveryService, RepeatEras
 struct replay_subject {
 	char *gallery;
 	const uint8_t *pseudonym;
-	ProtobufCBinaryData handle; /* empty if the store lacks the subject, or once it is sent */
+	ProtobufCBinaryData handle; /* empty if the store lacks the subject */
+	unsigned sent;              /* a bit for each part in which the handle was sent */
 	size_t parent;              /* leads to the subject that stands for its group */
 };
 
@@ -30,6 +34,7 @@ struct replay_sending {
 	struct replay_array subjects;        /* sorted by gallery and pseudonym */
 	struct replay_array events, handles; /* of the next call */
 	struct replay_event *deletion;       /* of the gallery that is being emptied, or NULL */
+	Biomatch__V1__ReplayPart part;
 };
 
 static int replay_compare_subjects(const void *a, const void *b)
@@ -162,11 +167,12 @@ static int replay_call(struct replay_sending *s)
 	request.n_handles = s->handles.n;
 	s->events.n = s->handles.n = 0;
 	if (request.n_entries > REPLAY_CALL_MAX || request.n_handles > REPLAY_CALL_MAX)
-		return replay_warn(
-			s->replay,
-			"entry %" PRIu64
-			" and %zu more about the same subjects are too many; repeat them by hand",
-			events[0]->receipt.sequence, request.n_entries - 1);
+		return s->part ? EXIT_DONE
+			       : replay_warn(s->replay,
+					     "entry %" PRIu64
+					     " and %zu more about the same subjects are too many; "
+					     "repeat them by hand",
+					     events[0]->receipt.sequence, request.n_entries - 1);
 	for (size_t i = 0; i < request.n_entries; i++)
 		entries[i] = &events[i]->message;
 	request.purpose = (char *)cli->options.purpose;
@@ -174,6 +180,7 @@ static int replay_call(struct replay_sending *s)
 	request.handles = s->handles.at;
 	request.restore_entry = events[0]->restore ? events[0]->restore->at.sequence : 0;
 	request.dry_run = cli->options.dry_run;
+	request.part = s->part;
 	result = cli_call(cli, &repeat_method, &request.base, &reply);
 	if (!result)
 		result = replay_count(s->replay, WIRE_AS(RepeatErasuresResponse, reply));
@@ -303,24 +310,40 @@ static int replay_add_with_handles(struct replay_sending *s, struct replay_event
 	int result = replay_add_to_call(s, event);
 
 	for (size_t i = 0; !result && i < replay_count_subjects(event); i++) {
-		ProtobufCBinaryData *handle = &replay_listed(s, event, i)->handle;
+		struct replay_subject *subject = replay_listed(s, event, i);
 
-		if (handle->len)
-			result = replay_push(s->replay, &s->handles, handle, sizeof(*handle));
-		handle->len = 0;
+		if (subject->handle.len && !(subject->sent >> s->part & 1))
+			result = replay_push(s->replay, &s->handles, &subject->handle,
+					     sizeof(subject->handle));
+		subject->sent |= 1u << s->part;
 	}
 	return result;
 }
 
-static int replay_send_groups(struct replay_sending *s)
+/* A move can bring an encounter under the holds of another subject. */
+static bool replay_is_in_part(const struct replay_event *event, Biomatch__V1__ReplayPart part)
+{
+	const Biomatch__V1__LostAction action = event->message.action;
+
+	if (part == PART(HOLDS))
+		return action == ACTION(HOLD) || action == ACTION(MOVE) || action == ACTION(PLACE);
+	return part != PART(RELEASES) || action == ACTION(RELEASE);
+}
+
+static int replay_send_groups(struct replay_sending *s, Biomatch__V1__ReplayPart part)
 {
 	struct replay_event *const *events = s->replay->events.at;
 	const size_t n = s->replay->events.n;
 	int result = EXIT_DONE;
 
-	for (size_t i = 0, end = 0; !result && i < n;) {
-		while (end < n && events[end]->group == events[i]->group)
-			end++;
+	s->part = part;
+	for (size_t i = 0, end = 0; !result && i < n; i = end) {
+		bool is_wanted = false;
+
+		for (; end < n && events[end]->group == events[i]->group; end++)
+			is_wanted |= replay_is_in_part(events[end], part);
+		if (!is_wanted)
+			continue;
 		if (s->events.n + end - i > REPLAY_BATCH)
 			result = replay_call_groups(s);
 		for (; !result && i < end; i++)
@@ -358,9 +381,13 @@ int replay_end(struct replay *replay, Biomatch__V1__ReplayEnd why)
 
 	request.purpose = (char *)replay->cli->options.purpose;
 	request.end = why;
+	request.dry_run = replay->cli->options.dry_run;
 	result = cli_call(replay->cli, &repeat_method, &request.base, &reply);
-	replay->is_awaited = result != EXIT_DONE;
-	return result;
+	if (result)
+		return result;
+	replay->is_awaited = request.dry_run;
+	replay->expired = WIRE_AS(RepeatErasuresResponse, reply)->expired;
+	return EXIT_DONE;
 }
 
 int replay_send(struct replay *replay)
@@ -373,12 +400,15 @@ int replay_send(struct replay *replay)
 		result = replay_find_subjects(&s);
 	if (!result) {
 		replay_form_groups(&s);
-		result = replay_send_groups(&s);
+		result = replay_send_groups(&s, PART(RELEASES))
+				 ?: replay_send_groups(&s, PART(UNSPECIFIED));
 	}
 	for (size_t i = 0; !result && i < replay->gallery_events.n; i++) {
 		if (events[i]->message.action)
 			result = replay_send_gallery(&s, events + i, replay->gallery_events.n - i);
 	}
+	if (!result)
+		result = replay_send_groups(&s, PART(HOLDS));
 	free(s.subjects.at);
 	free(s.events.at);
 	free(s.handles.at);

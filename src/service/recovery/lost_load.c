@@ -80,15 +80,15 @@ static int lost_load_cases(const struct lost *lost, struct db_txn *txn, struct l
 	return error ? error : txn->error;
 }
 
-static int lost_load_holds(struct gallery_snapshot *snapshot, const struct gallery_info *gallery,
-			   struct lost_person *person)
+static int lost_load_holds(const struct lost *lost, struct gallery_snapshot *snapshot,
+			   const struct gallery_info *gallery, struct lost_person *person)
 {
 	struct gallery_hold holds[GALLERY_MAX_HOLDS];
 	size_t n;
-	const int error = gallery_holds(snapshot, gallery, person->id, holds, &n);
+	int error = gallery_holds(snapshot, gallery, person->id, holds, &n);
 
-	for (; !error && person->n_holds < n; person->n_holds++)
-		person->holds_ms[person->n_holds] = holds[person->n_holds].placed_ms;
+	for (size_t i = 0; !error && i < n; i++)
+		error = lost_holds_load(lost, person, &holds[i]);
 	bytes_wipe(holds, sizeof(holds));
 	return error;
 }
@@ -126,7 +126,7 @@ static int lost_load_person(struct lost *lost, struct gallery_snapshot *snapshot
 	if (!error)
 		error = lost_load_cases(lost, txn, person);
 	if (!error)
-		error = lost_load_holds(snapshot, &gallery, person);
+		error = lost_load_holds(lost, snapshot, &gallery, person);
 	if (!error)
 		error = lost_load_encounters(lost, snapshot, &gallery, person);
 	person->is_damaged = error == BM_ECORRUPT;

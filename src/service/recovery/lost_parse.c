@@ -35,7 +35,7 @@ static bool lost_fits_action(const Biomatch__V1__LostEntry *entry)
 		       entry->n_named_subjects == entry->n_galleries;
 	case LOST_ACTION(HOLD):
 	case LOST_ACTION(RELEASE):
-		return has_subject;
+		return has_subject && entry->matter.len == AUDIT_HASH_LEN;
 	case LOST_ACTION(DEACTIVATE):
 	case LOST_ACTION(ACTIVATE):
 		return has_subject && entry->encounter.len;
@@ -183,11 +183,13 @@ int lost_parse(struct service_call *call, struct lost *lost)
 
 	if (request->end) {
 		*lost = (struct lost){.call = call};
-		return request->n_entries || request->n_handles || request->dry_run
+		return request->n_entries || request->n_handles
 			       ? call_fail(call, BM_EINVAL, "end",
 					   "send it in a request of its own")
 			       : 0;
 	}
+	if ((unsigned)request->part > LOST_PART(HOLDS))
+		return call_fail(call, BM_EINVAL, "part", "it is no value of ReplayPart");
 	if (!request->n_entries || request->n_entries > LOST_MAX)
 		return call_failf(call, BM_EINVAL, "entries", "1 to %d entries a call", LOST_MAX);
 	if (request->n_handles > LOST_MAX)

@@ -60,7 +60,7 @@ static void lost_erase_person(const struct lost *lost, const struct lost_event *
 		person->first_case_ms && person->first_case_ms <= event->latest_ms;
 	bool keeps_cases = !person->n_encounters && person->newest_ms > event->earliest_ms;
 
-	person->lost_holds = 0;
+	lost_holds_end(event, person);
 	for (struct lost_encounter *one = NULL; (one = lost_next_at(lost, event, person, one));)
 		lost_mark(event, one);
 	/* Cases end with the last encounter. */
@@ -98,13 +98,6 @@ static int lost_erase(const struct lost *lost, const struct lost_event *event)
 	return 0;
 }
 
-static void lost_add_holds(struct lost_person *person, const struct lost_event *first, size_t n)
-{
-	if (!person->lost_holds)
-		person->first_hold = first;
-	person->lost_holds += n;
-}
-
 /*
  * If the store lacks what was moved, it may have the move already. Then an earlier erasure of the
  * target did not mean the encounters that are there now.
@@ -125,19 +118,21 @@ static int lost_move(const struct lost *lost, const struct lost_event *event)
 	struct lost_person *from = event->person, *to = event->named[0];
 	const bool is_merge = !event->entry->encounter.len;
 	struct lost_encounter *one = lost_next_at(lost, event, from, NULL);
-	const int error = is_merge ? 0 : lost_find(lost, event, from, &one);
+	int error = is_merge ? 0 : lost_find(lost, event, from, &one);
 
 	if (!one)
 		lost_doubt_target(lost, to);
 	for (; !error && one; one = is_merge ? lost_next_at(lost, event, from, one) : NULL) {
 		one->at = to;
 		one->at_id = to->id;
+		one->moved_by = event;
 	}
 	if (to->moved_ms < from->moved_ms)
 		to->moved_ms = from->moved_ms;
-	lost_add_holds(to, from->first_hold, from->lost_holds);
+	if (!error)
+		error = lost_holds_pass_on(lost, event, from, to);
 	if (is_merge)
-		from->lost_holds = 0;
+		lost_holds_end(event, from);
 	return error;
 }
 
@@ -164,6 +159,8 @@ static int lost_place(const struct lost *lost, const struct lost_event *event)
 		if (!lost_has_left(entry, entry->galleries[i])) {
 			target = event->named[i];
 			has_stayed |= copies[i] != NULL;
+			if (!error && i && !copies[i])
+				error = lost_holds_pass_on(lost, event, event->person, target);
 		}
 	}
 	for (size_t i = 0; !error && i < entry->n_galleries; i++) {
@@ -174,64 +171,15 @@ static int lost_place(const struct lost *lost, const struct lost_event *event)
 			copies[i]->home->tasks[LOST_TASK(UNCLEAR)] = event;
 			copies[i]->at = NULL;
 		} else if (lost_has_left(entry, entry->galleries[i])) {
-			if (i || has_stayed)
+			if (i || has_stayed) {
 				lost_mark(event, copies[i]);
-			else
+			} else {
 				copies[i]->at = target;
+				copies[i]->moved_by = event;
+			}
 		}
 	}
 	return error;
-}
-
-/* Counts the stored holds of a person that are older than an event. */
-static size_t lost_count_older_holds(const struct lost_person *person,
-				     const struct lost_event *event)
-{
-	size_t n = 0;
-
-	for (size_t i = 0; i < person->n_holds; i++)
-		n += person->holds_ms[i] <= event->earliest_ms;
-	return n;
-}
-
-/* Entries do not name a hold's matter. So a release cancels a lost hold only if there is no other.
- */
-static void lost_release(const struct lost *lost, const struct lost_event *event)
-{
-	struct lost_person *person = event->person;
-	bool has_older = lost_count_older_holds(person, event);
-
-	if (has_older)
-		person->tasks[LOST_TASK(RELEASE_LOST)] = event;
-	for (struct lost_encounter *one = NULL; (one = lost_next_at(lost, event, person, one));) {
-		if (lost_count_older_holds(one->home, event)) {
-			one->home->tasks[LOST_TASK(RELEASE_LOST)] = event;
-			has_older = true;
-		}
-	}
-	if (!has_older && person->lost_holds)
-		person->lost_holds--;
-}
-
-static void lost_ask_for_holds(const struct lost_person *held, struct lost_person *stored)
-{
-	if (stored->n_holds - lost_count_older_holds(stored, held->first_hold) < held->lost_holds)
-		stored->tasks[LOST_TASK(HOLD_LOST)] = held->first_hold;
-}
-
-/* A lost hold is needed on every subject under which the store has the held encounters. */
-static void lost_name_holds(const struct lost *lost, struct lost_person *held)
-{
-	bool is_stored = false;
-
-	for (struct lost_encounter *one = lost->encounters; one; one = one->next) {
-		if (one->at == held && !one->erased_by) {
-			lost_ask_for_holds(held, one->home);
-			is_stored = true;
-		}
-	}
-	if (!is_stored)
-		lost_ask_for_holds(held, held);
 }
 
 /* Returns whether a later entry erases the encounter of an event, or activates it. */
@@ -279,11 +227,8 @@ static int lost_play_event(const struct lost *lost, const struct lost_event *eve
 	case LOST_ACTION(PLACE):
 		return lost_place(lost, event);
 	case LOST_ACTION(HOLD):
-		lost_add_holds(event->person, event, 1);
-		return 0;
 	case LOST_ACTION(RELEASE):
-		lost_release(lost, event);
-		return 0;
+		return lost_holds_play(lost, event);
 	case LOST_ACTION(DEACTIVATE):
 	case LOST_ACTION(ACTIVATE):
 		return lost_set_status(lost, event);
@@ -298,9 +243,7 @@ int lost_play(struct lost *lost)
 
 	for (size_t i = 0; !error && i < lost->n_events; i++)
 		error = lost->events[i].is_lost ? lost_play_event(lost, &lost->events[i]) : 0;
-	for (struct lost_person *person = lost->people; person; person = person->next) {
-		if (person->lost_holds)
-			lost_name_holds(lost, person);
-	}
+	for (struct lost_person *person = lost->people; !error && person; person = person->next)
+		error = lost_holds_conclude(lost, person);
 	return error;
 }

@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "lost.h"
 #include "policy/replay.h"
+#include "service/enrolment/register/matter.h"
 #include "service/matching/standing/history.h"
 #include "store/audit/search.h"
 
@@ -21,6 +22,7 @@ struct weighing {
 	struct lost_protection *protection;
 	int64_t *left_ms;
 	struct lost_encounter *encounter;
+	struct lost_holding *missing;
 
 	struct arena arena;
 	uint8_t hash[AUDIT_HASH_LEN]; /* of the entry at hand */
@@ -278,6 +280,38 @@ static int weigh_deactivation(const struct lost *lost, struct db_txn *txn,
 		one->home, weigh_take_entry);
 }
 
+/* A hold that a replay has placed before and that is gone was released, or has moved on. */
+static int weigh_logged_hold(struct weighing *w, const Biomatch__V1__AuditEntry *entry)
+{
+	struct lost_holding *missing = w->missing;
+	char matter[GALLERY_MATTER_MAX + 1];
+
+	if (missing->is_over || !entry->n_inputs || entry->inputs[0].len != AUDIT_HASH_LEN)
+		return 0;
+	if (weigh_is(entry, "hold")) {
+		missing->is_over = lost_same_name(entry->inputs[entry->n_inputs - 1],
+						  missing->event->entry->receipt->hash);
+		return 0;
+	}
+	matter_of_hash(entry->inputs[0].data, matter);
+	return matter_compare(matter, missing->hold->facts.matter, &missing->is_over);
+}
+
+static int weigh_holds(const struct lost *lost, struct db_txn *txn,
+		       const struct lost_person *person)
+{
+	int error = 0;
+
+	for (struct lost_holding *one = person->missing_holds; !error && one; one = one->next) {
+		struct weighing w = {lost, txn, .from_ms = one->event->latest_ms + 1,
+				     .take = weigh_logged_hold, .missing = one};
+
+		error = weigh_search(&w, OPERATIONS("ReleaseLegalHold", "hold"), person,
+				     weigh_take_entry);
+	}
+	return error;
+}
+
 int lost_weigh(struct lost *lost, struct db_txn *txn)
 {
 	int error = 0;
@@ -290,5 +324,7 @@ int lost_weigh(struct lost *lost, struct db_txn *txn)
 		if (one->deactivated_by && !one->facts->inactive)
 			error = weigh_deactivation(lost, txn, one);
 	}
+	for (struct lost_person *person = lost->people; !error && person; person = person->next)
+		error = weigh_holds(lost, txn, person);
 	return error;
 }

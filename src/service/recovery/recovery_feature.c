@@ -4,7 +4,7 @@
  * records.
  *
  * Page: docs/recovery.md
- * Tests: e2e/recovery_test e2e/protections_test e2e/fire_test
+ * Tests: e2e/recovery_test e2e/protections_test e2e/fire_test e2e/lost_holds_test
  */
 #include "service/core/feature.h"
 #include "store/gallery/patrol.h"

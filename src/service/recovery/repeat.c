@@ -1,6 +1,6 @@
 /*
- * RepeatErasures: erases and protects what lost.h has marked. The response is not remembered under
- * a request id, because it names subjects, and a repetition finds nothing more to do.
+ * RepeatErasures: erases, protects and holds what lost.h has marked. The response is not remembered
+ * under a request id, because it names subjects, and a repetition finds nothing more to do.
  */
 #include "base/clock.h"
 #include "lost.h"
@@ -26,19 +26,22 @@ static int repeat_read(struct service_call *call, struct outcome *outcome)
 {
 	const Biomatch__V1__RepeatErasuresRequest *request = CALL_REQUEST(call, RepeatErasures);
 	struct gallery_snapshot *snapshot;
+	struct lost *lost = call->state;
 	int error;
 
 	(void)outcome;
-	if (request->end)
-		return 0;
 	error = gallery_snapshot_open(call->service->options.store, &snapshot);
 	if (error)
 		return error;
-	error = lost_load(call->state, snapshot);
+	/* Damage only shortens this count. It must not keep the gates closed. */
+	if (request->end)
+		lost->expired = gallery_count_expired_encounters(gallery_snapshot_txn(snapshot),
+								 clock_earliest_ms());
+	error = lost_load(lost, snapshot);
 	if (!error)
-		error = lost_play(call->state);
+		error = lost_play(lost);
 	if (!error)
-		error = lost_weigh(call->state, gallery_snapshot_txn(snapshot));
+		error = lost_weigh(lost, gallery_snapshot_txn(snapshot));
 	gallery_snapshot_close(snapshot);
 	return error;
 }
@@ -70,11 +73,10 @@ static int repeat_leave_entry(const struct service_call *call, struct db_txn *tx
 					 change->gallery, change->subject, entry);
 }
 
-/* A change that is refused, or only tried, is undone alone. */
+/* A change that is refused is undone alone. */
 static int repeat_change(const struct service_call *call, struct db_txn *txn,
 			 const struct lost_event *event, struct gallery_change *change)
 {
-	const Biomatch__V1__RepeatErasuresRequest *request = CALL_REQUEST(call, RepeatErasures);
 	struct gallery_outcome made = {0};
 	struct db_txn nested;
 	int error = db_begin_nested(txn, &nested);
@@ -85,7 +87,7 @@ static int repeat_change(const struct service_call *call, struct db_txn *txn,
 	error = gallery_apply(call->service->options.store, &nested, change, &made);
 	if (!error)
 		error = repeat_leave_entry(call, &nested, event, change, made.encounters);
-	if (!error && !request->dry_run)
+	if (!error)
 		error = db_commit(&nested);
 	db_abort(&nested);
 	return error;
@@ -204,13 +206,25 @@ static int repeat_add_task(struct service_call *call, struct db_txn *txn,
 				 person->id, lost_entry_of(call, event));
 }
 
-static int repeat_for_person(struct service_call *call, struct db_txn *txn,
-			     struct lost_person *person, Biomatch__V1__RepeatErasuresResponse *out)
+static bool repeat_erases_encounter(const struct lost *lost, const struct lost_person *person)
+{
+	for (const struct lost_encounter *one = lost->encounters; one; one = one->next) {
+		if (one->home == person && one->erased_by)
+			return true;
+	}
+	return false;
+}
+
+static int repeat_erasures_of(struct service_call *call, struct db_txn *txn,
+			      struct lost_person *person, Biomatch__V1__RepeatErasuresResponse *out)
 {
 	const struct lost *lost = call->state;
+	const bool lifts = repeat_erases_encounter(lost, person);
 	uint32_t cases = 0, encounters = 0;
 	int error = person->erased_by ? repeat_erase(call, txn, person, NULL, &cases) : 0;
 
+	if (!error && lifts)
+		error = lost_holds_lift(lost, txn, person);
 	for (const struct lost_encounter *one = lost->encounters; !error && one; one = one->next) {
 		const uint32_t before = encounters;
 
@@ -225,6 +239,36 @@ static int repeat_for_person(struct service_call *call, struct db_txn *txn,
 	}
 	out->encounters += encounters;
 	out->subjects += cases || encounters;
+	return error || !lifts ? error : lost_holds_put_back(lost, txn, person);
+}
+
+static int repeat_part_of(struct service_call *call, struct db_txn *txn, struct lost_person *person,
+			  Biomatch__V1__RepeatErasuresResponse *out)
+{
+	const Biomatch__V1__RepeatErasuresRequest *request = CALL_REQUEST(call, RepeatErasures);
+
+	if (!request->part)
+		return repeat_erasures_of(call, txn, person, out);
+	/* The part of the erasures reports what the play has found. */
+	memset(person->tasks, 0, sizeof(person->tasks));
+	return request->part == LOST_PART(RELEASES)
+		       ? lost_holds_release(call->state, txn, person, &out->releases)
+		       : lost_holds_place(call->state, txn, person, &out->holds);
+}
+
+/* A dry run undoes a person's changes together, because an erasure may need a lifted hold. */
+static int repeat_for_person(struct service_call *call, struct db_txn *txn,
+			     struct lost_person *person, Biomatch__V1__RepeatErasuresResponse *out)
+{
+	const Biomatch__V1__RepeatErasuresRequest *request = CALL_REQUEST(call, RepeatErasures);
+	struct db_txn trial;
+	int error = request->dry_run ? db_begin_nested(txn, &trial) : 0;
+
+	if (error)
+		return error;
+	error = repeat_part_of(call, request->dry_run ? &trial : txn, person, out);
+	if (request->dry_run)
+		db_abort(&trial);
 	for (unsigned kind = 0; !error && kind < LOST_TASK_KINDS; kind++) {
 		if (person->tasks[kind])
 			error = repeat_add_task(call, txn, person->tasks[kind], person,
@@ -276,20 +320,21 @@ static int repeat_apply(struct service_call *call, struct db_txn *txn, struct ou
 	if (!out)
 		return BM_ENOMEM;
 	outcome->response = &out->base;
-	if (request->end) {
+	out->expired = lost->expired;
+	if (request->end && !request->dry_run) {
 		audit_set_replay_due(txn, audit_decide_replay(audit_replay_due(txn), false));
 		outcome->verdict = request->end == BIOMATCH__V1__REPLAY_END__REPLAY_END_COMPLETE
 					   ? "COMPLETE"
 					   : "DECLARED_CLOSED";
 		return txn->error;
 	}
-	out->tasks = call_alloc(call, (lost->n_people * LOST_TASK_KINDS + lost->n_events) *
+	out->tasks = call_alloc(call, (lost->n_people * LOST_TASK_KINDS + lost->n_events + 1) *
 					      sizeof(*out->tasks));
 	if (!out->tasks)
 		return BM_ENOMEM;
 	for (struct lost_person *person = lost->people; !error && person; person = person->next)
 		error = repeat_for_person(call, txn, person, out);
-	for (size_t i = 0; !error && i < lost->n_events; i++) {
+	for (size_t i = 0; !error && !request->part && i < lost->n_events; i++) {
 		const struct lost_event *event = &lost->events[i];
 
 		if (event->protection && !event->protection->is_over)

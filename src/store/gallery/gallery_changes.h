@@ -150,6 +150,10 @@ int gallery_find_in(struct db_txn *txn, const char *name, struct gallery_info *o
 int gallery_encounter_in(struct gallery_store *store, struct db_txn *txn, const char *gallery,
 			 const char *subject, const char *encounter,
 			 struct gallery_encounter *out) BM_MUST_CHECK;
+/* As gallery_holds, inside a transaction. A subject that is not enrolled has none. */
+int gallery_holds_in(const struct gallery_store *store, struct db_txn *txn, const char *gallery,
+		     const char *subject, struct gallery_hold out[GALLERY_MAX_HOLDS],
+		     size_t *n) BM_MUST_CHECK;
 /* Finds out whether a subject has an encounter. A subject whose record is damaged counts. */
 int gallery_is_enrolled(struct gallery_store *store, struct db_txn *txn, const char *gallery,
 			const char *subject, bool *out) BM_MUST_CHECK;
@@ -175,6 +179,8 @@ struct gallery_expired {
 };
 /* Counts the entries that are due, max at most. Those that damage holds up are among them. */
 uint64_t gallery_count_expired(struct db_txn *txn, int64_t now_ms, uint64_t max);
+/* Counts the encounters among all those entries. */
+uint64_t gallery_count_expired_encounters(struct db_txn *txn, int64_t now_ms);
 /* Returns whether gallery_next_expired would forget a subject before it finds an encounter. */
 bool gallery_has_old_mark(struct gallery_store *store, struct db_txn *txn, int64_t now_ms);
 /* Whether gallery_next_expired has anything to do. */

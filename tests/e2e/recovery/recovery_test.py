@@ -16,7 +16,7 @@ from served import PEOPLE, picture, read, refused
 
 
 class Recovery(Restored):
-    def test_erasures_are_repeated_and_holds_named(self):
+    def test_erasures_and_holds_are_repeated(self):
         for gallery in ("others", "gone", "reused"):
             self.do("CreateGallery", name=gallery)
         self.enrol("erased/1 erased/2 part/1 part/2 anew/1 merged/1 target/2 left/1 left/2 kept/3 renamed/1 held/1 freed/1 brief/1 "
@@ -58,7 +58,7 @@ class Recovery(Restored):
         before = self.stored()
         for purpose in ("office", "narrow"):
             self.assertEqual(self.replay("lost", purpose=purpose)["status"], "PERMISSION_DENIED")
-        tasks = ["HELD freed", "HOLD_LOST alias", "HOLD_LOST held", "RELEASE_LOST freed", "UNCLEAR late"]
+        tasks = ["HELD freed", "RELEASE_LOST freed", "UNCLEAR late"]  # no replay is due any more, so it releases nothing
         for files in (["lost"], ["archive"], ["lines"], ["lines", "archive", "lost"]):
             result = self.replay("--dry-run", *files)
             self.assertEqual((result["encounters"], result["tasks"], result["warnings"]), (29, tasks, []), files)
@@ -72,8 +72,7 @@ class Recovery(Restored):
         self.assertEqual(len(self.do("QueryAudit", "erased", operations=["erasure"]).entries), 2)
 
         self.do("ReleaseLegalHold", "freed", matter="old")
-        for subject in ("held", "alias"):
-            self.do("PlaceLegalHold", subject, matter="new")
+        self.assertEqual([len(self.do("ListLegalHolds", subject).holds) for subject in ("held", "alias", "brief")], [1, 1, 0])
         for expected in (1, 0):
             result = self.replay("lost")
             self.assertEqual((result["encounters"], result["tasks"]), (expected, ["UNCLEAR ", "UNCLEAR late"]))
@@ -114,7 +113,8 @@ class Recovery(Restored):
             self.feed()
             self.restore(name)
             self.assertIn("has lost the entries", self.feed())
-            self.assertEqual(self.replay("lines", purpose="narrow")["tasks"], ["HOLD_LOST "])
+            self.assertEqual(self.replay("lines", purpose="narrow")["tasks"], [])
+            self.assertEqual(len(self.do("ListLegalHolds", "bea").holds), 1)
             self.assertEqual(self.stored(), "bea/1")
         entries = [json.loads(line) for line in self.lines()]
         hashes = {entry["hash"] for entry in entries}
@@ -129,7 +129,7 @@ class Recovery(Restored):
             with gzip.open(self.path("saved"), "wt") as file:
                 file.write("another program's line\n" + "\n".join(shape(line) for line in reversed(lines)))
             result = self.replay("--dry-run", "saved")
-            self.assertEqual((result["encounters"], result["tasks"], result["warnings"]), (1, ["HOLD_LOST bea"], []), shape(lines[0]))
+            self.assertEqual((result["encounters"], result["holds"], result["warnings"]), (1, 1, []), shape(lines[0]))
         # Without digest and salt, nothing shows that a line was changed.
         entry, last = ({key: value for key, value in json.loads(lines[at]).items() if key not in ("digest", "salt")} for at in (erasure, -1))
         withdrawn = json.dumps({**last, "operation": "withdrawn", "inputs": [entry["hash"]]})

@@ -1,14 +1,51 @@
 /* Legal holds: placed, released, listed. */
 #include "base/clock.h"
 #include "biomatch/v1/admin_service.pb-c.h"
+#include "matter.h"
 #include "service/core/times.h"
 #include "service/matching/decide/match.h"
 #include "subject.h"
 
+/*
+ * Releases the hold that a replay has placed under the hash of the change's matter, and notes
+ * since when it stood. The change log gets the stored text, so a follower compares no hashes.
+ */
+static int hold_release_hashed(struct service_call *call, struct db_txn *txn,
+			       struct gallery_change change, int64_t *placed_ms, uint32_t *holds)
+{
+	/* In the arena, which is wiped. */
+	struct gallery_hold *stored = call_alloc(call, GALLERY_MAX_HOLDS * sizeof(*stored));
+	struct gallery_store *store = call->service->options.store;
+	const char *matter = change.matter;
+	size_t n = 0;
+	int error =
+		stored ? gallery_holds_in(store, txn, change.gallery, change.subject, stored, &n)
+		       : BM_ENOMEM;
+
+	/* The change that follows corrects damaged holds. */
+	if (error == BM_ECORRUPT)
+		return txn->error;
+	change.kind = GALLERY_RELEASE;
+	for (size_t i = 0; !error && i < n; i++) {
+		struct gallery_outcome outcome = {0};
+		bool is_hashed;
+
+		error = matter_stands_for(stored[i].matter, matter, &is_hashed);
+		if (error || !is_hashed)
+			continue;
+		change.matter = stored[i].matter;
+		error = gallery_apply(store, txn, &change, &outcome);
+		*placed_ms = stored[i].placed_ms;
+		*holds = outcome.holds;
+	}
+	return error;
+}
+
+/* A hold that is placed by name takes the place of the one under its hash, and keeps that date. */
 static int hold_change(struct service_call *call, struct db_txn *txn, enum gallery_change_kind kind,
 		       uint32_t *holds)
 {
-	const struct gallery_change change = {
+	struct gallery_change change = {
 		.kind = kind,
 		.gallery = call->request.galleries[0],
 		.subject = call->request.subject,
@@ -16,8 +53,16 @@ static int hold_change(struct service_call *call, struct db_txn *txn, enum galle
 		.now_ms = clock_wall_ms(),
 	};
 	struct gallery_outcome outcome = {0};
-	int error = gallery_apply(call->service->options.store, txn, &change, &outcome);
+	int64_t hashed_ms = 0;
+	int error = hold_release_hashed(call, txn, change, &hashed_ms, holds);
 
+	if (error)
+		return error;
+	if (kind == GALLERY_HOLD)
+		change.encounter.enrolled_ms = hashed_ms;
+	error = gallery_apply(call->service->options.store, txn, &change, &outcome);
+	if (error == BM_ENOHOLD && hashed_ms)
+		return txn->error;
 	*holds = outcome.holds;
 	return error == BM_EEXISTS ? call_fail(call, error, "matter", "the hold stands already")
 				   : error;

@@ -3,6 +3,7 @@
  *
  * Page: docs/data.md
  * Tests: loopback/register_test loopback/retention_test e2e/register_test e2e/captures_test
+ *        loopback/expiring_test
  *        e2e/import_copies_test loopback/carried_test
  */
 #include "base/log.h"

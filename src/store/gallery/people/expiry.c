@@ -427,6 +427,24 @@ bool gallery_has_old_mark(struct gallery_store *store, struct db_txn *txn, int64
 	return !error && expiry_is_leftover(txn, &due);
 }
 
+uint64_t gallery_count_expired_encounters(struct db_txn *txn, int64_t now_ms)
+{
+	struct db_each each;
+	struct due due;
+	uint64_t n = 0;
+
+	db_each_open_all(txn, DB_EXPIRY, &each);
+	while (db_each_next(&each)) {
+		if (expiry_parse(each.key, &due))
+			continue;
+		if (due.expires_ms > now_ms)
+			break;
+		n += !expiry_is_leftover(txn, &due);
+	}
+	db_each_close(&each);
+	return n;
+}
+
 uint64_t gallery_count_expired(struct db_txn *txn, int64_t now_ms, uint64_t max)
 {
 	struct db_each each;

@@ -154,25 +154,44 @@ int holds_recover(const struct gallery_store *store, struct db_txn *txn, uint32_
 				    : error;
 }
 
+static int holds_show(const struct gallery_store *store, struct db_txn *txn, uint32_t gallery,
+		      const uint8_t *pseudonym, struct gallery_hold out[GALLERY_MAX_HOLDS],
+		      size_t *n)
+{
+	const struct record_key key = subject_key(gallery, pseudonym);
+	struct holds holds;
+	int error = holds_read(txn, gallery, pseudonym, &holds);
+
+	for (; !error && *n < holds.n; ++*n) {
+		out[*n].placed_ms = holds.holds[*n].placed_ms;
+		error = hold_unseal(store, &key, &holds.holds[*n], out[*n].matter);
+	}
+	return error;
+}
+
 int gallery_holds(struct gallery_snapshot *snapshot, const struct gallery_info *gallery,
 		  const char *subject, struct gallery_hold out[GALLERY_MAX_HOLDS], size_t *n)
 {
-	struct record_key key;
 	struct subject found;
-	struct holds holds;
 	int error = subject_read_named(snapshot, gallery->id, subject, &found);
 
 	*n = 0;
 	if (!error && !found.n)
 		error = BM_ENOREFERENCE;
+	return error
+		       ?: holds_show(snapshot->store, &snapshot->txn, gallery->id, found.pseudonym,
+				     out, n);
+}
+
+int gallery_holds_in(const struct gallery_store *store, struct db_txn *txn, const char *gallery,
+		     const char *subject, struct gallery_hold out[GALLERY_MAX_HOLDS], size_t *n)
+{
+	uint8_t pseudonym[KEYS_PSEUDONYM_LEN];
+	struct gallery_record record;
+	int error = catalog_find(txn, gallery, &record);
+
+	*n = 0;
 	if (!error)
-		error = holds_read(&snapshot->txn, gallery->id, found.pseudonym, &holds);
-	if (error)
-		return error;
-	key = subject_key(gallery->id, found.pseudonym);
-	for (; !error && *n < holds.n; ++*n) {
-		out[*n].placed_ms = holds.holds[*n].placed_ms;
-		error = hold_unseal(snapshot->store, &key, &holds.holds[*n], out[*n].matter);
-	}
-	return error;
+		error = subject_pseudonym(store, record.id, subject, pseudonym);
+	return error ?: holds_show(store, txn, record.id, pseudonym, out, n);
 }

@@ -147,8 +147,8 @@ class Chance(random.Random):
                 yield self.step(game.model)
 
     def lost_write(self, model):
-        """A write that erases or protects."""
-        name = self.choice(("erase", "delete", "set_status", "look_alikes", "come_to_gate") * 2
+        """A write that erases, protects or holds."""
+        name = self.choice(("erase", "delete", "set_status", "look_alikes", "come_to_gate", "hold", "release") * 2
                            + ("lift", "end_sign_in", "revoke", "accept_threshold", "withdraw_threshold"))
         step = self.single(name, model)
         return {"set_status": (*step[:4], False, "plain"), "come_to_gate": ("find_impostor", *step[1:3])}.get(name, step)

@@ -1,5 +1,6 @@
 """The step in which both daemons lose their disks, and `biomatch audit replay` repeats what the backup lacks."""
 import dataclasses
+import hashlib
 import json
 
 from harness import BUILD, run
@@ -28,8 +29,18 @@ class Losses(Table):
         dials.shift_ms += 1
         return getattr(self, name)(*arguments) or ({"Enrol"} if name == "accept_threshold" else set())
 
+    def name_holds(self):
+        """The replay knows a matter by its hash. Placing the hold again gives it the name that the model has."""
+        for name, gallery in self.model.galleries.items():
+            for subject, matters in gallery.holds.items():
+                whose = {"gallery": name, "subject_id": subject}
+                hashed = {"sha256:" + hashlib.sha256(matter.encode()).hexdigest(): matter for matter in matters}
+                for hold in self.pair.leader.call("ListLegalHolds", **whose).holds:
+                    if hold.matter in hashed:
+                        self.assertEqual(self.pair.leader.call("PlaceLegalHold", matter=hashed[hold.matter], **whose).holds, len(matters))
+
     def lose_and_replay(self, steps):
-        """Erasures and protections return. Cases and enrolments stay lost, and are listed."""
+        """Erasures, protections and holds return. Cases and enrolments stay lost, and are listed."""
         self.begin_setting()
         self.end_backup()
         self.writes_at_follower, self.copies = False, []
@@ -43,7 +54,7 @@ class Losses(Table):
         fed = self.audit_command("follow", "--once", "--cursor=" + self.path("cursor"), "--out=" + lines)
         self.assertEqual(fed.returncode, 0, fed.stderr)
 
-        self.pair.begin(backup, "restore")
+        self.pair.begin(backup, "restore", closes=False)
         self.until(lambda: self.query(leader, operations=["restore"], first=receipt.sequence)[0], "the restore's audit entry")
         done = self.audit_command("replay", lines, "--json")
         self.assertEqual(done.returncode, 3 if listed else 0, done.stdout + done.stderr)
@@ -52,4 +63,6 @@ class Losses(Table):
         for name, gallery in self.model.galleries.items():
             blocks = {case.id: {"blocked_at": case.blocked_at, "refuses_face": case.refuses_face} for case in gallery.cases}
             gallery.cases = [dataclasses.replace(case, **blocks[case.id]) for case in before.galleries[name].cases if case.id in blocks]
+        self.until(lambda: not any(site.call("ListRestores").awaits_replay for site in (leader, self.pair.follower)), "the end of the replay")
+        self.name_holds()
         self.await_settings()

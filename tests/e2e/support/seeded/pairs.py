@@ -78,7 +78,7 @@ class Standby(Pair):
         self.follower.more = ("follow:\n  leader: 127.0.0.1:%d\n  certificate: pki/standby.pem\n  private_key: pki/standby.key\n"
                               "  ca: pki/ca.pem\n  purpose: standby\n  max_age: 1d\n" % self.follower.lines[0].port)
 
-    def begin(self, file=None, how="load"):
+    def begin(self, file=None, how="load", closes=True):
         self.follower.stop()
         self.leader.more = ""
         if file:
@@ -86,7 +86,7 @@ class Standby(Pair):
         self.leader.start()
         if how == "restore":
             self.leader.call("PromoteStandby", request_id=str(next(self.place.numbers)), force=True)
-        if file:
+        if file and closes:
             self.close_replay()
         self.let_follow()
         self.copy()
@@ -109,7 +109,7 @@ class Cluster(Pair):
                       "    conninfo: host=127.0.0.1,127.0.0.1 port=%d,%d user=postgres dbname=log%d target_session_attrs=read-write "
                       "sslmode=disable gssencmode=disable\n" % (next(self.nodes), *(line.port for line in site.lines), self.databases))
 
-    def begin(self, file=None, how="load"):
+    def begin(self, file=None, how="load", closes=True):
         self.follower.stop()
         self.databases += 1
         self.postgres.ask("CREATE DATABASE log%d" % self.databases, self.server)
@@ -121,7 +121,7 @@ class Cluster(Pair):
             self.leader.offline("--log-seed")
         self.leader.start()
         self.place.until(self.leader.is_ready, "the first node")
-        if file:
+        if file and closes:
             self.close_replay()
         self.copy()
 
