@@ -502,6 +502,15 @@ export type LostAction =
   | 'LOST_ACTION_ACTIVATE'
   | 'LOST_ACTION_PROTECT';
 
+/**
+ * A hold can prevent the erasure of another subject, with whom it shares a case. So ask for the releases of all
+ * subjects first, then for all erasures, and then for all holds.
+ */
+export type ReplayPart =
+  | 'REPLAY_PART_UNSPECIFIED'
+  | 'REPLAY_PART_RELEASES'
+  | 'REPLAY_PART_HOLDS';
+
 /** Why the wait for a replay ends. The audit log keeps it. */
 export type ReplayEnd =
   | 'REPLAY_END_UNSPECIFIED'
@@ -2693,6 +2702,8 @@ export interface LostEntryInput {
   /** As in AuditReplay; also true if the encounter had expired. */
   subject_stays?: boolean | null | undefined;
   subjectStays?: boolean | null | undefined;
+  /** Of HOLD and RELEASE: the SHA-256 of the matter, which is the first of AuditEntry.inputs. */
+  matter?: BytesInput | null | undefined;
 }
 
 /**
@@ -2712,8 +2723,10 @@ export interface RepeatErasuresRequest {
   /** True to change nothing. */
   dry_run?: boolean | null | undefined;
   dryRun?: boolean | null | undefined;
-  /** Ends the wait for a replay, and so REPLAY_DUE. Such a request has no entries, and is no dry run. */
+  /** Ends the wait for a replay, and so REPLAY_DUE. Such a request has no entries. */
   end?: ReplayEnd | null | undefined;
+  /** What to repeat of the entries. */
+  part?: ReplayPart | null | undefined;
 }
 
 /**
@@ -4255,6 +4268,8 @@ export interface PlanImportResponse {
   id_letter_case: number;
   /** The characters that the rule ignores. */
   id_ignored: string;
+  /** True if a subject keeps only the newest picture of each type. */
+  supersedes: boolean;
   /** The entry that this call left in the audit log. */
   receipt: Receipt | null;
 }
@@ -4279,6 +4294,8 @@ export interface ExamineFileResponse {
   likeness: Likeness;
   /** That subject, if the purpose has `read`. */
   other_subject_id: string;
+  /** True if BulkEnrol stores the picture only with encounter.captured_at, because the subject has one of its type. */
+  needs_date: boolean;
   /** The entry that this call left in the audit log. It names subjects only if likeness is set. */
   receipt: Receipt | null;
 }
@@ -5717,6 +5734,15 @@ export interface RepeatErasuresResponse {
   tasks: RecoveryTask[];
   /** Protections repeated, including deactivations. */
   protections: number;
+  /** Legal holds placed. */
+  holds: number;
+  /** Legal holds released. */
+  releases: number;
+  /**
+   * With `end`: the encounters whose time is over, and that no hold keeps. They are erased once the wait has
+   * ended.
+   */
+  expired: string;
   /** The entry that this call left in the audit log. */
   receipt: Receipt | null;
 }
@@ -6032,7 +6058,7 @@ export interface Calls {
   ListRestores(request: ListRestoresRequest, options?: CallOptions): Promise<ListRestoresResponse>;
   /** Reads a part of a gallery, and returns a handle for each subject with a wanted pseudonym. */
   FindPseudonyms(request: FindPseudonymsRequest, options?: CallOptions): Promise<FindPseudonymsResponse>;
-  /** Erases what lost entries had erased, repeats their protections, and reports their legal holds. */
+  /** Erases what lost entries had erased, and repeats their protections and legal holds. */
   RepeatErasures(request: RepeatErasuresRequest, options?: CallOptions): Promise<RepeatErasuresResponse>;
 }
 
@@ -6042,7 +6068,9 @@ export interface Streams {
    * Enrols many faces on one stream, each as Enrol does: with its own request_id, its own entry in the audit log
    * and its own response, in the order in which they are done. A stream that breaks is resumed by sending again
    * what was not answered. The caller may have eight requests unanswered at first, then as many as the last
-   * response allows; more end the stream with RESOURCE_EXHAUSTED.
+   * response allows; more end the stream with RESOURCE_EXHAUSTED. Unlike in Enrol, a picture without
+   * encounter.captured_at replaces no other. Under `supersede`, it gets REFER with NEWER_CAPTURE if its subject
+   * has a picture of that type.
    */
   BulkEnrol(requests: Source<BulkEnrolRequest>, options?: CallOptions): AsyncGenerator<BulkEnrolResponse, void>;
   /**

@@ -579,8 +579,8 @@ func (c *Client) FindPseudonyms(ctx context.Context, request *v1.FindPseudonymsR
 	return unary[v1.FindPseudonymsResponse](ctx, c, method{"biomatch.v1.RecoveryService", "FindPseudonyms"}, request)
 }
 
-// RepeatErasures is a call of RecoveryService. Erases what lost entries had erased, repeats their protections, and
-// reports their legal holds.
+// RepeatErasures is a call of RecoveryService. Erases what lost entries had erased, and repeats their protections
+// and legal holds.
 func (c *Client) RepeatErasures(ctx context.Context, request *v1.RepeatErasuresRequest) (*v1.RepeatErasuresResponse, error) {
 	return unary[v1.RepeatErasuresResponse](ctx, c, method{"biomatch.v1.RecoveryService", "RepeatErasures"}, request)
 }

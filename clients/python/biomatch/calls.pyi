@@ -419,7 +419,9 @@ class Calls:
         """Enrols many faces on one stream, each as Enrol does: with its own request_id, its own entry in the audit
         log and its own response, in the order in which they are done. A stream that breaks is resumed by sending
         again what was not answered. The caller may have eight requests unanswered at first, then as many as the
-        last response allows; more end the stream with RESOURCE_EXHAUSTED."""
+        last response allows; more end the stream with RESOURCE_EXHAUSTED. Unlike in Enrol, a picture without
+        encounter.captured_at replaces no other. Under `supersede`, it gets REFER with NEWER_CAPTURE if its
+        subject has a picture of that type."""
 
     @_t.overload
     def BulkEnrol(
@@ -443,7 +445,9 @@ class Calls:
         """Enrols many faces on one stream, each as Enrol does: with its own request_id, its own entry in the audit
         log and its own response, in the order in which they are done. A stream that breaks is resumed by sending
         again what was not answered. The caller may have eight requests unanswered at first, then as many as the
-        last response allows; more end the stream with RESOURCE_EXHAUSTED."""
+        last response allows; more end the stream with RESOURCE_EXHAUSTED. Unlike in Enrol, a picture without
+        encounter.captured_at replaces no other. Under `supersede`, it gets REFER with NEWER_CAPTURE if its
+        subject has a picture of that type."""
 
     def GetSubject(
         self,
@@ -1281,8 +1285,9 @@ class Calls:
         restore_entry: int | None = ...,
         dry_run: bool | None = ...,
         end: _recovery_service.ReplayEnd | _types.ReplayEndName | None = ...,
+        part: _recovery_service.ReplayPart | _types.ReplayPartName | None = ...,
     ) -> _recovery_service.RepeatErasuresResponse:
-        """Erases what lost entries had erased, repeats their protections, and reports their legal holds."""
+        """Erases what lost entries had erased, and repeats their protections and legal holds."""
 
 class AsyncCalls:
     async def AwaitCase(
@@ -1688,7 +1693,9 @@ class AsyncCalls:
         """Enrols many faces on one stream, each as Enrol does: with its own request_id, its own entry in the audit
         log and its own response, in the order in which they are done. A stream that breaks is resumed by sending
         again what was not answered. The caller may have eight requests unanswered at first, then as many as the
-        last response allows; more end the stream with RESOURCE_EXHAUSTED."""
+        last response allows; more end the stream with RESOURCE_EXHAUSTED. Unlike in Enrol, a picture without
+        encounter.captured_at replaces no other. Under `supersede`, it gets REFER with NEWER_CAPTURE if its
+        subject has a picture of that type."""
 
     @_t.overload
     def BulkEnrol(
@@ -1712,7 +1719,9 @@ class AsyncCalls:
         """Enrols many faces on one stream, each as Enrol does: with its own request_id, its own entry in the audit
         log and its own response, in the order in which they are done. A stream that breaks is resumed by sending
         again what was not answered. The caller may have eight requests unanswered at first, then as many as the
-        last response allows; more end the stream with RESOURCE_EXHAUSTED."""
+        last response allows; more end the stream with RESOURCE_EXHAUSTED. Unlike in Enrol, a picture without
+        encounter.captured_at replaces no other. Under `supersede`, it gets REFER with NEWER_CAPTURE if its
+        subject has a picture of that type."""
 
     async def GetSubject(
         self,
@@ -2550,5 +2559,6 @@ class AsyncCalls:
         restore_entry: int | None = ...,
         dry_run: bool | None = ...,
         end: _recovery_service.ReplayEnd | _types.ReplayEndName | None = ...,
+        part: _recovery_service.ReplayPart | _types.ReplayPartName | None = ...,
     ) -> _recovery_service.RepeatErasuresResponse:
-        """Erases what lost entries had erased, repeats their protections, and reports their legal holds."""
+        """Erases what lost entries had erased, and repeats their protections and legal holds."""

@@ -465,6 +465,8 @@ type AuditEntry struct {
 	// its siblings' (reasons has its name and the measure), "liveness" for a threshold that was accepted
 	// or withdrawn (reasons says which), "restore" for a store that was made from a backup, "erasure" for
 	// one that was repeated after that (the input is the lost entry's hash), "deactivation" likewise,
+	// "hold" and "release" for a legal hold that a replay has placed or ended (the inputs are the hashes of its matter
+	// and of the lost entry),
 	// "protection" for a change of a protecting record (reasons has its kind, and "set" or "ended"), "damaged" for a signed
 	// substitute of a damaged entry, "calibration" for a gallery that the daemon has measured again (reasons has
 	// "renewed", or "declined" and why), "retirement" at the end of a retired node's log, or "policy" for a

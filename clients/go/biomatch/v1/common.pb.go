@@ -128,7 +128,7 @@ const (
 	// The face does not match the one that the subject has, and is not stored. An officer decides.
 	Reason_REASON_FACES_DIFFER Reason = 17
 	// The purpose keeps the newest capture, and the subject has a newer one. This one is not stored,
-	// and nothing has to be done.
+	// and nothing has to be done. In BulkEnrol, a picture without its time of capture counts as the older one.
 	Reason_REASON_NEWER_CAPTURE Reason = 18
 	// The camera has not just taken this picture: it is a copy of the reference, or it was sent before.
 	// Only for purposes whose `pictures` are `unattended` or `attended`.

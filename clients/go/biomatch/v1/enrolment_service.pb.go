@@ -3940,6 +3940,8 @@ type PlanImportResponse struct {
 	IdLetterCase uint32 `protobuf:"varint,8,opt,name=id_letter_case,json=idLetterCase,proto3" json:"id_letter_case,omitempty"`
 	// The characters that the rule ignores.
 	IdIgnored string `protobuf:"bytes,9,opt,name=id_ignored,json=idIgnored,proto3" json:"id_ignored,omitempty"`
+	// True if a subject keeps only the newest picture of each type.
+	Supersedes bool `protobuf:"varint,10,opt,name=supersedes,proto3" json:"supersedes,omitempty"`
 	// The entry that this call left in the audit log.
 	Receipt       *Receipt `protobuf:"bytes,15,opt,name=receipt,proto3" json:"receipt,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -4037,6 +4039,13 @@ func (x *PlanImportResponse) GetIdIgnored() string {
 		return x.IdIgnored
 	}
 	return ""
+}
+
+func (x *PlanImportResponse) GetSupersedes() bool {
+	if x != nil {
+		return x.Supersedes
+	}
+	return false
 }
 
 func (x *PlanImportResponse) GetReceipt() *Receipt {
@@ -4144,6 +4153,8 @@ type ExamineFileResponse struct {
 	Likeness Likeness `protobuf:"varint,5,opt,name=likeness,proto3,enum=biomatch.v1.Likeness" json:"likeness,omitempty"`
 	// That subject, if the purpose has `read`.
 	OtherSubjectId string `protobuf:"bytes,6,opt,name=other_subject_id,json=otherSubjectId,proto3" json:"other_subject_id,omitempty"`
+	// True if BulkEnrol stores the picture only with encounter.captured_at, because the subject has one of its type.
+	NeedsDate bool `protobuf:"varint,7,opt,name=needs_date,json=needsDate,proto3" json:"needs_date,omitempty"`
 	// The entry that this call left in the audit log. It names subjects only if likeness is set.
 	Receipt       *Receipt `protobuf:"bytes,15,opt,name=receipt,proto3" json:"receipt,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -4220,6 +4231,13 @@ func (x *ExamineFileResponse) GetOtherSubjectId() string {
 		return x.OtherSubjectId
 	}
 	return ""
+}
+
+func (x *ExamineFileResponse) GetNeedsDate() bool {
+	if x != nil {
+		return x.NeedsDate
+	}
+	return false
 }
 
 func (x *ExamineFileResponse) GetReceipt() *Receipt {
@@ -4703,7 +4721,7 @@ const file_biomatch_v1_enrolment_service_proto_rawDesc = "" +
 	"\apurpose\x18\x01 \x01(\tR\apurpose\x12\x1e\n" +
 	"\n" +
 	"references\x18\x02 \x01(\x04R\n" +
-	"references\"\x9d\x03\n" +
+	"references\"\xbd\x03\n" +
 	"\x12PlanImportResponse\x12\x1a\n" +
 	"\bexamines\x18\x01 \x01(\bR\bexamines\x12\x1e\n" +
 	"\n" +
@@ -4718,7 +4736,11 @@ const file_biomatch_v1_enrolment_service_proto_rawDesc = "" +
 	"id_pattern\x18\a \x01(\tR\tidPattern\x12$\n" +
 	"\x0eid_letter_case\x18\b \x01(\rR\fidLetterCase\x12\x1d\n" +
 	"\n" +
-	"id_ignored\x18\t \x01(\tR\tidIgnored\x12.\n" +
+	"id_ignored\x18\t \x01(\tR\tidIgnored\x12\x1e\n" +
+	"\n" +
+	"supersedes\x18\n" +
+	" \x01(\bR\n" +
+	"supersedes\x12.\n" +
 	"\areceipt\x18\x0f \x01(\v2\x14.biomatch.v1.ReceiptR\areceipt\"\xc0\x01\n" +
 	"\x12ExamineFileRequest\x12\x18\n" +
 	"\apurpose\x18\x01 \x01(\tR\apurpose\x12\x18\n" +
@@ -4726,7 +4748,7 @@ const file_biomatch_v1_enrolment_service_proto_rawDesc = "" +
 	"\n" +
 	"subject_id\x18\x03 \x01(\tR\tsubjectId\x12%\n" +
 	"\x0eencounter_type\x18\x04 \x01(\tR\rencounterType\x120\n" +
-	"\treference\x18\x05 \x01(\v2\x12.biomatch.v1.ProbeR\treference\"\xa7\x02\n" +
+	"\treference\x18\x05 \x01(\v2\x12.biomatch.v1.ProbeR\treference\"\xc6\x02\n" +
 	"\x13ExamineFileResponse\x12\x1a\n" +
 	"\bexamined\x18\x01 \x01(\fR\bexamined\x12\x19\n" +
 	"\bhas_face\x18\x02 \x01(\bR\ahasFace\x12,\n" +
@@ -4735,7 +4757,9 @@ const file_biomatch_v1_enrolment_service_proto_rawDesc = "" +
 	"supersedes\x18\x04 \x01(\bR\n" +
 	"supersedes\x121\n" +
 	"\blikeness\x18\x05 \x01(\x0e2\x15.biomatch.v1.LikenessR\blikeness\x12(\n" +
-	"\x10other_subject_id\x18\x06 \x01(\tR\x0eotherSubjectId\x12.\n" +
+	"\x10other_subject_id\x18\x06 \x01(\tR\x0eotherSubjectId\x12\x1d\n" +
+	"\n" +
+	"needs_date\x18\a \x01(\bR\tneedsDate\x12.\n" +
 	"\areceipt\x18\x0f \x01(\v2\x14.biomatch.v1.ReceiptR\areceipt\"\x80\x01\n" +
 	"\x13CompareFilesRequest\x12\x18\n" +
 	"\apurpose\x18\x01 \x01(\tR\apurpose\x12\x18\n" +

@@ -99,6 +99,60 @@ func (LostAction) EnumDescriptor() ([]byte, []int) {
 	return file_biomatch_v1_recovery_service_proto_rawDescGZIP(), []int{0}
 }
 
+// A hold can prevent the erasure of another subject, with whom it shares a case. So ask for the releases of all
+// subjects first, then for all erasures, and then for all holds.
+type ReplayPart int32
+
+const (
+	// The erasures and the protections.
+	ReplayPart_REPLAY_PART_UNSPECIFIED ReplayPart = 0
+	// The releases of legal holds. They are made only while a replay is due, and are tasks otherwise.
+	ReplayPart_REPLAY_PART_RELEASES ReplayPart = 1
+	// The legal holds that stood at the end. Each is placed for the matter "sha256:" and its hash in hexadecimal.
+	ReplayPart_REPLAY_PART_HOLDS ReplayPart = 2
+)
+
+// Enum value maps for ReplayPart.
+var (
+	ReplayPart_name = map[int32]string{
+		0: "REPLAY_PART_UNSPECIFIED",
+		1: "REPLAY_PART_RELEASES",
+		2: "REPLAY_PART_HOLDS",
+	}
+	ReplayPart_value = map[string]int32{
+		"REPLAY_PART_UNSPECIFIED": 0,
+		"REPLAY_PART_RELEASES":    1,
+		"REPLAY_PART_HOLDS":       2,
+	}
+)
+
+func (x ReplayPart) Enum() *ReplayPart {
+	p := new(ReplayPart)
+	*p = x
+	return p
+}
+
+func (x ReplayPart) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (ReplayPart) Descriptor() protoreflect.EnumDescriptor {
+	return file_biomatch_v1_recovery_service_proto_enumTypes[1].Descriptor()
+}
+
+func (ReplayPart) Type() protoreflect.EnumType {
+	return &file_biomatch_v1_recovery_service_proto_enumTypes[1]
+}
+
+func (x ReplayPart) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use ReplayPart.Descriptor instead.
+func (ReplayPart) EnumDescriptor() ([]byte, []int) {
+	return file_biomatch_v1_recovery_service_proto_rawDescGZIP(), []int{1}
+}
+
 // Why the wait for a replay ends. The audit log keeps it.
 type ReplayEnd int32
 
@@ -136,11 +190,11 @@ func (x ReplayEnd) String() string {
 }
 
 func (ReplayEnd) Descriptor() protoreflect.EnumDescriptor {
-	return file_biomatch_v1_recovery_service_proto_enumTypes[1].Descriptor()
+	return file_biomatch_v1_recovery_service_proto_enumTypes[2].Descriptor()
 }
 
 func (ReplayEnd) Type() protoreflect.EnumType {
-	return &file_biomatch_v1_recovery_service_proto_enumTypes[1]
+	return &file_biomatch_v1_recovery_service_proto_enumTypes[2]
 }
 
 func (x ReplayEnd) Number() protoreflect.EnumNumber {
@@ -149,7 +203,7 @@ func (x ReplayEnd) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ReplayEnd.Descriptor instead.
 func (ReplayEnd) EnumDescriptor() ([]byte, []int) {
-	return file_biomatch_v1_recovery_service_proto_rawDescGZIP(), []int{1}
+	return file_biomatch_v1_recovery_service_proto_rawDescGZIP(), []int{2}
 }
 
 // What a person has to do about a lost entry.
@@ -158,9 +212,9 @@ type RecoveryTaskKind int32
 const (
 	// Never sent.
 	RecoveryTaskKind_RECOVERY_TASK_KIND_UNSPECIFIED RecoveryTaskKind = 0
-	// Place the lost hold again.
+	// A lost hold could not be placed, because its subject is not enrolled or has too many. Replay again later.
 	RecoveryTaskKind_RECOVERY_TASK_KIND_HOLD_LOST RecoveryTaskKind = 1
-	// A hold that was released may stand again.
+	// A hold that was released stands again. Release it.
 	RecoveryTaskKind_RECOVERY_TASK_KIND_RELEASE_LOST RecoveryTaskKind = 2
 	// A hold prevents the erasure.
 	RecoveryTaskKind_RECOVERY_TASK_KIND_HELD RecoveryTaskKind = 3
@@ -205,11 +259,11 @@ func (x RecoveryTaskKind) String() string {
 }
 
 func (RecoveryTaskKind) Descriptor() protoreflect.EnumDescriptor {
-	return file_biomatch_v1_recovery_service_proto_enumTypes[2].Descriptor()
+	return file_biomatch_v1_recovery_service_proto_enumTypes[3].Descriptor()
 }
 
 func (RecoveryTaskKind) Type() protoreflect.EnumType {
-	return &file_biomatch_v1_recovery_service_proto_enumTypes[2]
+	return &file_biomatch_v1_recovery_service_proto_enumTypes[3]
 }
 
 func (x RecoveryTaskKind) Number() protoreflect.EnumNumber {
@@ -218,7 +272,7 @@ func (x RecoveryTaskKind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use RecoveryTaskKind.Descriptor instead.
 func (RecoveryTaskKind) EnumDescriptor() ([]byte, []int) {
-	return file_biomatch_v1_recovery_service_proto_rawDescGZIP(), []int{2}
+	return file_biomatch_v1_recovery_service_proto_rawDescGZIP(), []int{3}
 }
 
 // Asks for the restores.
@@ -672,7 +726,9 @@ type LostEntry struct {
 	// As in AuditReplay.
 	Sealed string `protobuf:"bytes,13,opt,name=sealed,proto3" json:"sealed,omitempty"`
 	// As in AuditReplay; also true if the encounter had expired.
-	SubjectStays  bool `protobuf:"varint,14,opt,name=subject_stays,json=subjectStays,proto3" json:"subject_stays,omitempty"`
+	SubjectStays bool `protobuf:"varint,14,opt,name=subject_stays,json=subjectStays,proto3" json:"subject_stays,omitempty"`
+	// Of HOLD and RELEASE: the SHA-256 of the matter, which is the first of AuditEntry.inputs.
+	Matter        []byte `protobuf:"bytes,15,opt,name=matter,proto3" json:"matter,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -805,6 +861,13 @@ func (x *LostEntry) GetSubjectStays() bool {
 	return false
 }
 
+func (x *LostEntry) GetMatter() []byte {
+	if x != nil {
+		return x.Matter
+	}
+	return nil
+}
+
 // Asks to repeat erasures. A gallery that was deleted is deleted again once it is empty.
 // The call can be repeated, and needs no request id.
 type RepeatErasuresRequest struct {
@@ -819,8 +882,10 @@ type RepeatErasuresRequest struct {
 	RestoreEntry uint64 `protobuf:"varint,4,opt,name=restore_entry,json=restoreEntry,proto3" json:"restore_entry,omitempty"`
 	// True to change nothing.
 	DryRun bool `protobuf:"varint,5,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
-	// Ends the wait for a replay, and so REPLAY_DUE. Such a request has no entries, and is no dry run.
-	End           ReplayEnd `protobuf:"varint,6,opt,name=end,proto3,enum=biomatch.v1.ReplayEnd" json:"end,omitempty"`
+	// Ends the wait for a replay, and so REPLAY_DUE. Such a request has no entries.
+	End ReplayEnd `protobuf:"varint,6,opt,name=end,proto3,enum=biomatch.v1.ReplayEnd" json:"end,omitempty"`
+	// What to repeat of the entries.
+	Part          ReplayPart `protobuf:"varint,7,opt,name=part,proto3,enum=biomatch.v1.ReplayPart" json:"part,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -895,6 +960,13 @@ func (x *RepeatErasuresRequest) GetEnd() ReplayEnd {
 		return x.End
 	}
 	return ReplayEnd_REPLAY_END_UNSPECIFIED
+}
+
+func (x *RepeatErasuresRequest) GetPart() ReplayPart {
+	if x != nil {
+		return x.Part
+	}
+	return ReplayPart_REPLAY_PART_UNSPECIFIED
 }
 
 // Something that is left to a person.
@@ -1001,6 +1073,12 @@ type RepeatErasuresResponse struct {
 	Tasks []*RecoveryTask `protobuf:"bytes,4,rep,name=tasks,proto3" json:"tasks,omitempty"`
 	// Protections repeated, including deactivations.
 	Protections uint32 `protobuf:"varint,5,opt,name=protections,proto3" json:"protections,omitempty"`
+	// Legal holds placed.
+	Holds uint32 `protobuf:"varint,6,opt,name=holds,proto3" json:"holds,omitempty"`
+	// Legal holds released.
+	Releases uint32 `protobuf:"varint,7,opt,name=releases,proto3" json:"releases,omitempty"`
+	// With `end`: the encounters whose time is over, and that no hold keeps. They are erased once the wait has ended.
+	Expired uint64 `protobuf:"varint,8,opt,name=expired,proto3" json:"expired,omitempty"`
 	// The entry that this call left in the audit log.
 	Receipt       *Receipt `protobuf:"bytes,15,opt,name=receipt,proto3" json:"receipt,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1072,6 +1150,27 @@ func (x *RepeatErasuresResponse) GetProtections() uint32 {
 	return 0
 }
 
+func (x *RepeatErasuresResponse) GetHolds() uint32 {
+	if x != nil {
+		return x.Holds
+	}
+	return 0
+}
+
+func (x *RepeatErasuresResponse) GetReleases() uint32 {
+	if x != nil {
+		return x.Releases
+	}
+	return 0
+}
+
+func (x *RepeatErasuresResponse) GetExpired() uint64 {
+	if x != nil {
+		return x.Expired
+	}
+	return 0
+}
+
 func (x *RepeatErasuresResponse) GetReceipt() *Receipt {
 	if x != nil {
 		return x.Receipt
@@ -1114,7 +1213,7 @@ const file_biomatch_v1_recovery_service_proto_rawDesc = "" +
 	"\x16FindPseudonymsResponse\x121\n" +
 	"\x05found\x18\x01 \x03(\v2\x1b.biomatch.v1.FoundPseudonymR\x05found\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\fR\rnextPageToken\x12.\n" +
-	"\areceipt\x18\x0f \x01(\v2\x14.biomatch.v1.ReceiptR\areceipt\"\x82\x04\n" +
+	"\areceipt\x18\x0f \x01(\v2\x14.biomatch.v1.ReceiptR\areceipt\"\x9a\x04\n" +
 	"\tLostEntry\x12.\n" +
 	"\areceipt\x18\x01 \x01(\v2\x14.biomatch.v1.ReceiptR\areceipt\x12/\n" +
 	"\x06action\x18\x02 \x01(\x0e2\x17.biomatch.v1.LostActionR\x06action\x126\n" +
@@ -1130,14 +1229,16 @@ const file_biomatch_v1_recovery_service_proto_rawDesc = "" +
 	"\ais_kept\x18\v \x01(\bR\x06isKept\x12\x16\n" +
 	"\x06record\x18\f \x01(\fR\x06record\x12\x16\n" +
 	"\x06sealed\x18\r \x01(\tR\x06sealed\x12#\n" +
-	"\rsubject_stays\x18\x0e \x01(\bR\fsubjectStays\"\xe5\x01\n" +
+	"\rsubject_stays\x18\x0e \x01(\bR\fsubjectStays\x12\x16\n" +
+	"\x06matter\x18\x0f \x01(\fR\x06matter\"\x92\x02\n" +
 	"\x15RepeatErasuresRequest\x12\x18\n" +
 	"\apurpose\x18\x01 \x01(\tR\apurpose\x120\n" +
 	"\aentries\x18\x02 \x03(\v2\x16.biomatch.v1.LostEntryR\aentries\x12\x18\n" +
 	"\ahandles\x18\x03 \x03(\fR\ahandles\x12#\n" +
 	"\rrestore_entry\x18\x04 \x01(\x04R\frestoreEntry\x12\x17\n" +
 	"\adry_run\x18\x05 \x01(\bR\x06dryRun\x12(\n" +
-	"\x03end\x18\x06 \x01(\x0e2\x16.biomatch.v1.ReplayEndR\x03end\"\xce\x01\n" +
+	"\x03end\x18\x06 \x01(\x0e2\x16.biomatch.v1.ReplayEndR\x03end\x12+\n" +
+	"\x04part\x18\a \x01(\x0e2\x17.biomatch.v1.ReplayPartR\x04part\"\xce\x01\n" +
 	"\fRecoveryTask\x121\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1d.biomatch.v1.RecoveryTaskKindR\x04kind\x12\x14\n" +
 	"\x05entry\x18\x02 \x01(\x04R\x05entry\x12\x18\n" +
@@ -1147,7 +1248,7 @@ const file_biomatch_v1_recovery_service_proto_rawDesc = "" +
 	"subject_id\x18\x05 \x01(\tR\tsubjectId\x12\x1e\n" +
 	"\n" +
 	"protection\x18\x06 \x01(\tR\n" +
-	"protection\"\xf5\x01\n" +
+	"protection\"\xc1\x02\n" +
 	"\x16RepeatErasuresResponse\x12\x1e\n" +
 	"\n" +
 	"encounters\x18\x01 \x01(\rR\n" +
@@ -1155,7 +1256,10 @@ const file_biomatch_v1_recovery_service_proto_rawDesc = "" +
 	"\bsubjects\x18\x02 \x01(\rR\bsubjects\x12\x1c\n" +
 	"\tgalleries\x18\x03 \x01(\rR\tgalleries\x12/\n" +
 	"\x05tasks\x18\x04 \x03(\v2\x19.biomatch.v1.RecoveryTaskR\x05tasks\x12 \n" +
-	"\vprotections\x18\x05 \x01(\rR\vprotections\x12.\n" +
+	"\vprotections\x18\x05 \x01(\rR\vprotections\x12\x14\n" +
+	"\x05holds\x18\x06 \x01(\rR\x05holds\x12\x1a\n" +
+	"\breleases\x18\a \x01(\rR\breleases\x12\x18\n" +
+	"\aexpired\x18\b \x01(\x04R\aexpired\x12.\n" +
 	"\areceipt\x18\x0f \x01(\v2\x14.biomatch.v1.ReceiptR\areceipt*\xeb\x01\n" +
 	"\n" +
 	"LostAction\x12\x1b\n" +
@@ -1167,7 +1271,12 @@ const file_biomatch_v1_recovery_service_proto_rawDesc = "" +
 	"\x13LOST_ACTION_RELEASE\x10\x05\x12\x1a\n" +
 	"\x16LOST_ACTION_DEACTIVATE\x10\x06\x12\x18\n" +
 	"\x14LOST_ACTION_ACTIVATE\x10\a\x12\x17\n" +
-	"\x13LOST_ACTION_PROTECT\x10\b*Y\n" +
+	"\x13LOST_ACTION_PROTECT\x10\b*Z\n" +
+	"\n" +
+	"ReplayPart\x12\x1b\n" +
+	"\x17REPLAY_PART_UNSPECIFIED\x10\x00\x12\x18\n" +
+	"\x14REPLAY_PART_RELEASES\x10\x01\x12\x15\n" +
+	"\x11REPLAY_PART_HOLDS\x10\x02*Y\n" +
 	"\tReplayEnd\x12\x1a\n" +
 	"\x16REPLAY_END_UNSPECIFIED\x10\x00\x12\x17\n" +
 	"\x13REPLAY_END_COMPLETE\x10\x01\x12\x17\n" +
@@ -1197,51 +1306,53 @@ func file_biomatch_v1_recovery_service_proto_rawDescGZIP() []byte {
 	return file_biomatch_v1_recovery_service_proto_rawDescData
 }
 
-var file_biomatch_v1_recovery_service_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
+var file_biomatch_v1_recovery_service_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
 var file_biomatch_v1_recovery_service_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
 var file_biomatch_v1_recovery_service_proto_goTypes = []any{
 	(LostAction)(0),                // 0: biomatch.v1.LostAction
-	(ReplayEnd)(0),                 // 1: biomatch.v1.ReplayEnd
-	(RecoveryTaskKind)(0),          // 2: biomatch.v1.RecoveryTaskKind
-	(*ListRestoresRequest)(nil),    // 3: biomatch.v1.ListRestoresRequest
-	(*ListRestoresResponse)(nil),   // 4: biomatch.v1.ListRestoresResponse
-	(*FindPseudonymsRequest)(nil),  // 5: biomatch.v1.FindPseudonymsRequest
-	(*FoundPseudonym)(nil),         // 6: biomatch.v1.FoundPseudonym
-	(*RecoveryHandle)(nil),         // 7: biomatch.v1.RecoveryHandle
-	(*FindPseudonymsResponse)(nil), // 8: biomatch.v1.FindPseudonymsResponse
-	(*LostEntry)(nil),              // 9: biomatch.v1.LostEntry
-	(*RepeatErasuresRequest)(nil),  // 10: biomatch.v1.RepeatErasuresRequest
-	(*RecoveryTask)(nil),           // 11: biomatch.v1.RecoveryTask
-	(*RepeatErasuresResponse)(nil), // 12: biomatch.v1.RepeatErasuresResponse
-	(*Receipt)(nil),                // 13: biomatch.v1.Receipt
-	(*timestamppb.Timestamp)(nil),  // 14: google.protobuf.Timestamp
+	(ReplayPart)(0),                // 1: biomatch.v1.ReplayPart
+	(ReplayEnd)(0),                 // 2: biomatch.v1.ReplayEnd
+	(RecoveryTaskKind)(0),          // 3: biomatch.v1.RecoveryTaskKind
+	(*ListRestoresRequest)(nil),    // 4: biomatch.v1.ListRestoresRequest
+	(*ListRestoresResponse)(nil),   // 5: biomatch.v1.ListRestoresResponse
+	(*FindPseudonymsRequest)(nil),  // 6: biomatch.v1.FindPseudonymsRequest
+	(*FoundPseudonym)(nil),         // 7: biomatch.v1.FoundPseudonym
+	(*RecoveryHandle)(nil),         // 8: biomatch.v1.RecoveryHandle
+	(*FindPseudonymsResponse)(nil), // 9: biomatch.v1.FindPseudonymsResponse
+	(*LostEntry)(nil),              // 10: biomatch.v1.LostEntry
+	(*RepeatErasuresRequest)(nil),  // 11: biomatch.v1.RepeatErasuresRequest
+	(*RecoveryTask)(nil),           // 12: biomatch.v1.RecoveryTask
+	(*RepeatErasuresResponse)(nil), // 13: biomatch.v1.RepeatErasuresResponse
+	(*Receipt)(nil),                // 14: biomatch.v1.Receipt
+	(*timestamppb.Timestamp)(nil),  // 15: google.protobuf.Timestamp
 }
 var file_biomatch_v1_recovery_service_proto_depIdxs = []int32{
-	13, // 0: biomatch.v1.ListRestoresRequest.receipts:type_name -> biomatch.v1.Receipt
-	14, // 1: biomatch.v1.ListRestoresResponse.lost_since:type_name -> google.protobuf.Timestamp
-	13, // 2: biomatch.v1.ListRestoresResponse.receipt:type_name -> biomatch.v1.Receipt
-	6,  // 3: biomatch.v1.FindPseudonymsResponse.found:type_name -> biomatch.v1.FoundPseudonym
-	13, // 4: biomatch.v1.FindPseudonymsResponse.receipt:type_name -> biomatch.v1.Receipt
-	13, // 5: biomatch.v1.LostEntry.receipt:type_name -> biomatch.v1.Receipt
+	14, // 0: biomatch.v1.ListRestoresRequest.receipts:type_name -> biomatch.v1.Receipt
+	15, // 1: biomatch.v1.ListRestoresResponse.lost_since:type_name -> google.protobuf.Timestamp
+	14, // 2: biomatch.v1.ListRestoresResponse.receipt:type_name -> biomatch.v1.Receipt
+	7,  // 3: biomatch.v1.FindPseudonymsResponse.found:type_name -> biomatch.v1.FoundPseudonym
+	14, // 4: biomatch.v1.FindPseudonymsResponse.receipt:type_name -> biomatch.v1.Receipt
+	14, // 5: biomatch.v1.LostEntry.receipt:type_name -> biomatch.v1.Receipt
 	0,  // 6: biomatch.v1.LostEntry.action:type_name -> biomatch.v1.LostAction
-	14, // 7: biomatch.v1.LostEntry.earliest:type_name -> google.protobuf.Timestamp
-	14, // 8: biomatch.v1.LostEntry.latest:type_name -> google.protobuf.Timestamp
-	9,  // 9: biomatch.v1.RepeatErasuresRequest.entries:type_name -> biomatch.v1.LostEntry
-	1,  // 10: biomatch.v1.RepeatErasuresRequest.end:type_name -> biomatch.v1.ReplayEnd
-	2,  // 11: biomatch.v1.RecoveryTask.kind:type_name -> biomatch.v1.RecoveryTaskKind
-	11, // 12: biomatch.v1.RepeatErasuresResponse.tasks:type_name -> biomatch.v1.RecoveryTask
-	13, // 13: biomatch.v1.RepeatErasuresResponse.receipt:type_name -> biomatch.v1.Receipt
-	3,  // 14: biomatch.v1.RecoveryService.ListRestores:input_type -> biomatch.v1.ListRestoresRequest
-	5,  // 15: biomatch.v1.RecoveryService.FindPseudonyms:input_type -> biomatch.v1.FindPseudonymsRequest
-	10, // 16: biomatch.v1.RecoveryService.RepeatErasures:input_type -> biomatch.v1.RepeatErasuresRequest
-	4,  // 17: biomatch.v1.RecoveryService.ListRestores:output_type -> biomatch.v1.ListRestoresResponse
-	8,  // 18: biomatch.v1.RecoveryService.FindPseudonyms:output_type -> biomatch.v1.FindPseudonymsResponse
-	12, // 19: biomatch.v1.RecoveryService.RepeatErasures:output_type -> biomatch.v1.RepeatErasuresResponse
-	17, // [17:20] is the sub-list for method output_type
-	14, // [14:17] is the sub-list for method input_type
-	14, // [14:14] is the sub-list for extension type_name
-	14, // [14:14] is the sub-list for extension extendee
-	0,  // [0:14] is the sub-list for field type_name
+	15, // 7: biomatch.v1.LostEntry.earliest:type_name -> google.protobuf.Timestamp
+	15, // 8: biomatch.v1.LostEntry.latest:type_name -> google.protobuf.Timestamp
+	10, // 9: biomatch.v1.RepeatErasuresRequest.entries:type_name -> biomatch.v1.LostEntry
+	2,  // 10: biomatch.v1.RepeatErasuresRequest.end:type_name -> biomatch.v1.ReplayEnd
+	1,  // 11: biomatch.v1.RepeatErasuresRequest.part:type_name -> biomatch.v1.ReplayPart
+	3,  // 12: biomatch.v1.RecoveryTask.kind:type_name -> biomatch.v1.RecoveryTaskKind
+	12, // 13: biomatch.v1.RepeatErasuresResponse.tasks:type_name -> biomatch.v1.RecoveryTask
+	14, // 14: biomatch.v1.RepeatErasuresResponse.receipt:type_name -> biomatch.v1.Receipt
+	4,  // 15: biomatch.v1.RecoveryService.ListRestores:input_type -> biomatch.v1.ListRestoresRequest
+	6,  // 16: biomatch.v1.RecoveryService.FindPseudonyms:input_type -> biomatch.v1.FindPseudonymsRequest
+	11, // 17: biomatch.v1.RecoveryService.RepeatErasures:input_type -> biomatch.v1.RepeatErasuresRequest
+	5,  // 18: biomatch.v1.RecoveryService.ListRestores:output_type -> biomatch.v1.ListRestoresResponse
+	9,  // 19: biomatch.v1.RecoveryService.FindPseudonyms:output_type -> biomatch.v1.FindPseudonymsResponse
+	13, // 20: biomatch.v1.RecoveryService.RepeatErasures:output_type -> biomatch.v1.RepeatErasuresResponse
+	18, // [18:21] is the sub-list for method output_type
+	15, // [15:18] is the sub-list for method input_type
+	15, // [15:15] is the sub-list for extension type_name
+	15, // [15:15] is the sub-list for extension extendee
+	0,  // [0:15] is the sub-list for field type_name
 }
 
 func init() { file_biomatch_v1_recovery_service_proto_init() }
@@ -1255,7 +1366,7 @@ func file_biomatch_v1_recovery_service_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_biomatch_v1_recovery_service_proto_rawDesc), len(file_biomatch_v1_recovery_service_proto_rawDesc)),
-			NumEnums:      3,
+			NumEnums:      4,
 			NumMessages:   10,
 			NumExtensions: 0,
 			NumServices:   1,

@@ -96,7 +96,7 @@ REASON_FACES_DIFFER: Reason
 """The face does not match the one that the subject has, and is not stored. An officer decides."""
 REASON_NEWER_CAPTURE: Reason
 """The purpose keeps the newest capture, and the subject has a newer one. This one is not stored, and nothing
-has to be done."""
+has to be done. In BulkEnrol, a picture without its time of capture counts as the older one."""
 REASON_CAPTURE_NOT_FRESH: Reason
 """The camera has not just taken this picture: it is a copy of the reference, or it was sent before. Only for
 purposes whose `pictures` are `unattended` or `attended`."""

@@ -1465,6 +1465,7 @@ class PlanImportResponse(_protobuf.Message):
     ID_PATTERN_FIELD_NUMBER: _t.ClassVar[int]
     ID_LETTER_CASE_FIELD_NUMBER: _t.ClassVar[int]
     ID_IGNORED_FIELD_NUMBER: _t.ClassVar[int]
+    SUPERSEDES_FIELD_NUMBER: _t.ClassVar[int]
     RECEIPT_FIELD_NUMBER: _t.ClassVar[int]
     examines: bool
     """True if the purpose may call ExamineFile and CompareFiles, and set skip_known."""
@@ -1486,6 +1487,8 @@ class PlanImportResponse(_protobuf.Message):
     """The number of that rule's LetterCase."""
     id_ignored: str
     """The characters that the rule ignores."""
+    supersedes: bool
+    """True if a subject keeps only the newest picture of each type."""
     @property
     def receipt(self) -> _common.Receipt:
         """The entry that this call left in the audit log."""
@@ -1501,10 +1504,11 @@ class PlanImportResponse(_protobuf.Message):
         id_pattern: str | None = ...,
         id_letter_case: int | None = ...,
         id_ignored: str | None = ...,
+        supersedes: bool | None = ...,
         receipt: _common.Receipt | _types.ReceiptDict | None = ...,
     ) -> None: ...
     def HasField(self, field_name: _t.Literal["pack_limit", "measured_limit", "receipt"]) -> bool: ...
-    def ClearField(self, field_name: _t.Literal["examines", "references", "searches", "keeps_images", "pack_limit", "measured_limit", "id_pattern", "id_letter_case", "id_ignored", "receipt"]) -> None: ...
+    def ClearField(self, field_name: _t.Literal["examines", "references", "searches", "keeps_images", "pack_limit", "measured_limit", "id_pattern", "id_letter_case", "id_ignored", "supersedes", "receipt"]) -> None: ...
 
 class ExamineFileRequest(_protobuf.Message):
     """Asks about one file of an import."""
@@ -1545,6 +1549,7 @@ class ExamineFileResponse(_protobuf.Message):
     SUPERSEDES_FIELD_NUMBER: _t.ClassVar[int]
     LIKENESS_FIELD_NUMBER: _t.ClassVar[int]
     OTHER_SUBJECT_ID_FIELD_NUMBER: _t.ClassVar[int]
+    NEEDS_DATE_FIELD_NUMBER: _t.ClassVar[int]
     RECEIPT_FIELD_NUMBER: _t.ClassVar[int]
     examined: bytes
     """What was read, sealed so that only this service can open it. It is for CompareFiles and Enrol, and is
@@ -1562,6 +1567,9 @@ class ExamineFileResponse(_protobuf.Message):
     picture."""
     other_subject_id: str
     """That subject, if the purpose has `read`."""
+    needs_date: bool
+    """True if BulkEnrol stores the picture only with encounter.captured_at, because the subject has one of its
+    type."""
     @property
     def receipt(self) -> _common.Receipt:
         """The entry that this call left in the audit log. It names subjects only if likeness is set."""
@@ -1574,10 +1582,11 @@ class ExamineFileResponse(_protobuf.Message):
         supersedes: bool | None = ...,
         likeness: Likeness | _types.LikenessName | None = ...,
         other_subject_id: str | None = ...,
+        needs_date: bool | None = ...,
         receipt: _common.Receipt | _types.ReceiptDict | None = ...,
     ) -> None: ...
     def HasField(self, field_name: _t.Literal["known", "receipt"]) -> bool: ...
-    def ClearField(self, field_name: _t.Literal["examined", "has_face", "known", "supersedes", "likeness", "other_subject_id", "receipt"]) -> None: ...
+    def ClearField(self, field_name: _t.Literal["examined", "has_face", "known", "supersedes", "likeness", "other_subject_id", "needs_date", "receipt"]) -> None: ...
 
 class CompareFilesRequest(_protobuf.Message):
     """Asks how alike examined files are."""

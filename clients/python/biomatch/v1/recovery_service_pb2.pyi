@@ -38,6 +38,21 @@ LOST_ACTION_ACTIVATE: LostAction
 LOST_ACTION_PROTECT: LostAction
 """It changed a protecting record. All lost changes of one record belong into one call."""
 
+class ReplayPart(_protobuf.Enum[_types.ReplayPartName]):
+    """A hold can prevent the erasure of another subject, with whom it shares a case. So ask for the releases of
+    all subjects first, then for all erasures, and then for all holds."""
+    REPLAY_PART_UNSPECIFIED: _t.ClassVar[ReplayPart]
+    REPLAY_PART_RELEASES: _t.ClassVar[ReplayPart]
+    REPLAY_PART_HOLDS: _t.ClassVar[ReplayPart]
+
+REPLAY_PART_UNSPECIFIED: ReplayPart
+"""The erasures and the protections."""
+REPLAY_PART_RELEASES: ReplayPart
+"""The releases of legal holds. They are made only while a replay is due, and are tasks otherwise."""
+REPLAY_PART_HOLDS: ReplayPart
+"""The legal holds that stood at the end. Each is placed for the matter "sha256:" and its hash in
+hexadecimal."""
+
 class ReplayEnd(_protobuf.Enum[_types.ReplayEndName]):
     """Why the wait for a replay ends. The audit log keeps it."""
     REPLAY_END_UNSPECIFIED: _t.ClassVar[ReplayEnd]
@@ -64,9 +79,9 @@ class RecoveryTaskKind(_protobuf.Enum[_types.RecoveryTaskKindName]):
 RECOVERY_TASK_KIND_UNSPECIFIED: RecoveryTaskKind
 """Never sent."""
 RECOVERY_TASK_KIND_HOLD_LOST: RecoveryTaskKind
-"""Place the lost hold again."""
+"""A lost hold could not be placed, because its subject is not enrolled or has too many. Replay again later."""
 RECOVERY_TASK_KIND_RELEASE_LOST: RecoveryTaskKind
-"""A hold that was released may stand again."""
+"""A hold that was released stands again. Release it."""
 RECOVERY_TASK_KIND_HELD: RecoveryTaskKind
 """A hold prevents the erasure."""
 RECOVERY_TASK_KIND_UNCLEAR: RecoveryTaskKind
@@ -241,6 +256,7 @@ class LostEntry(_protobuf.Message):
     RECORD_FIELD_NUMBER: _t.ClassVar[int]
     SEALED_FIELD_NUMBER: _t.ClassVar[int]
     SUBJECT_STAYS_FIELD_NUMBER: _t.ClassVar[int]
+    MATTER_FIELD_NUMBER: _t.ClassVar[int]
     @property
     def receipt(self) -> _common.Receipt:
         """Its number and hash."""
@@ -275,6 +291,8 @@ class LostEntry(_protobuf.Message):
     """As in AuditReplay."""
     subject_stays: bool
     """As in AuditReplay; also true if the encounter had expired."""
+    matter: bytes
+    """Of HOLD and RELEASE: the SHA-256 of the matter, which is the first of AuditEntry.inputs."""
     def __init__(
         self,
         *,
@@ -292,9 +310,10 @@ class LostEntry(_protobuf.Message):
         record: bytes | None = ...,
         sealed: str | None = ...,
         subject_stays: bool | None = ...,
+        matter: bytes | None = ...,
     ) -> None: ...
     def HasField(self, field_name: _t.Literal["receipt", "earliest", "latest"]) -> bool: ...
-    def ClearField(self, field_name: _t.Literal["receipt", "action", "earliest", "latest", "galleries", "subject", "encounter", "named_subjects", "left_galleries", "erased", "is_kept", "record", "sealed", "subject_stays"]) -> None: ...
+    def ClearField(self, field_name: _t.Literal["receipt", "action", "earliest", "latest", "galleries", "subject", "encounter", "named_subjects", "left_galleries", "erased", "is_kept", "record", "sealed", "subject_stays", "matter"]) -> None: ...
 
 class RepeatErasuresRequest(_protobuf.Message):
     """Asks to repeat erasures. A gallery that was deleted is deleted again once it is empty. The call can be
@@ -305,6 +324,7 @@ class RepeatErasuresRequest(_protobuf.Message):
     RESTORE_ENTRY_FIELD_NUMBER: _t.ClassVar[int]
     DRY_RUN_FIELD_NUMBER: _t.ClassVar[int]
     END_FIELD_NUMBER: _t.ClassVar[int]
+    PART_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
     """The purpose under which the caller asks. It may be left out if only one fits."""
     @property
@@ -318,7 +338,9 @@ class RepeatErasuresRequest(_protobuf.Message):
     dry_run: bool
     """True to change nothing."""
     end: ReplayEnd
-    """Ends the wait for a replay, and so REPLAY_DUE. Such a request has no entries, and is no dry run."""
+    """Ends the wait for a replay, and so REPLAY_DUE. Such a request has no entries."""
+    part: ReplayPart
+    """What to repeat of the entries."""
     def __init__(
         self,
         *,
@@ -328,9 +350,10 @@ class RepeatErasuresRequest(_protobuf.Message):
         restore_entry: int | None = ...,
         dry_run: bool | None = ...,
         end: ReplayEnd | _types.ReplayEndName | None = ...,
+        part: ReplayPart | _types.ReplayPartName | None = ...,
     ) -> None: ...
     def HasField(self, field_name: _t.NoReturn) -> bool: ...
-    def ClearField(self, field_name: _t.Literal["purpose", "entries", "handles", "restore_entry", "dry_run", "end"]) -> None: ...
+    def ClearField(self, field_name: _t.Literal["purpose", "entries", "handles", "restore_entry", "dry_run", "end", "part"]) -> None: ...
 
 class RecoveryTask(_protobuf.Message):
     """Something that is left to a person."""
@@ -372,6 +395,9 @@ class RepeatErasuresResponse(_protobuf.Message):
     GALLERIES_FIELD_NUMBER: _t.ClassVar[int]
     TASKS_FIELD_NUMBER: _t.ClassVar[int]
     PROTECTIONS_FIELD_NUMBER: _t.ClassVar[int]
+    HOLDS_FIELD_NUMBER: _t.ClassVar[int]
+    RELEASES_FIELD_NUMBER: _t.ClassVar[int]
+    EXPIRED_FIELD_NUMBER: _t.ClassVar[int]
     RECEIPT_FIELD_NUMBER: _t.ClassVar[int]
     encounters: int
     """Encounters erased."""
@@ -384,6 +410,13 @@ class RepeatErasuresResponse(_protobuf.Message):
         """What is left to a person."""
     protections: int
     """Protections repeated, including deactivations."""
+    holds: int
+    """Legal holds placed."""
+    releases: int
+    """Legal holds released."""
+    expired: int
+    """With `end`: the encounters whose time is over, and that no hold keeps. They are erased once the wait has
+    ended."""
     @property
     def receipt(self) -> _common.Receipt:
         """The entry that this call left in the audit log."""
@@ -395,7 +428,10 @@ class RepeatErasuresResponse(_protobuf.Message):
         galleries: int | None = ...,
         tasks: _t.Iterable[RecoveryTask | _types.RecoveryTaskDict] | None = ...,
         protections: int | None = ...,
+        holds: int | None = ...,
+        releases: int | None = ...,
+        expired: int | None = ...,
         receipt: _common.Receipt | _types.ReceiptDict | None = ...,
     ) -> None: ...
     def HasField(self, field_name: _t.Literal["receipt"]) -> bool: ...
-    def ClearField(self, field_name: _t.Literal["encounters", "subjects", "galleries", "tasks", "protections", "receipt"]) -> None: ...
+    def ClearField(self, field_name: _t.Literal["encounters", "subjects", "galleries", "tasks", "protections", "holds", "releases", "expired", "receipt"]) -> None: ...

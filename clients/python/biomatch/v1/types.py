@@ -502,6 +502,12 @@ LostActionName = _t.Literal[
     "LOST_ACTION_PROTECT",
 ]
 
+ReplayPartName = _t.Literal[
+    "REPLAY_PART_UNSPECIFIED",
+    "REPLAY_PART_RELEASES",
+    "REPLAY_PART_HOLDS",
+]
+
 ReplayEndName = _t.Literal[
     "REPLAY_END_UNSPECIFIED",
     "REPLAY_END_COMPLETE",
@@ -1729,6 +1735,7 @@ PlanImportResponseDict = _t.TypedDict("PlanImportResponseDict", {
     "id_pattern": "str | None",
     "id_letter_case": "int | None",
     "id_ignored": "str | None",
+    "supersedes": "bool | None",
     "receipt": "_common.Receipt | ReceiptDict | None",
 }, total=False)
 
@@ -1747,6 +1754,7 @@ ExamineFileResponseDict = _t.TypedDict("ExamineFileResponseDict", {
     "supersedes": "bool | None",
     "likeness": "_enrolment_service.Likeness | LikenessName | None",
     "other_subject_id": "str | None",
+    "needs_date": "bool | None",
     "receipt": "_common.Receipt | ReceiptDict | None",
 }, total=False)
 
@@ -3111,6 +3119,7 @@ LostEntryDict = _t.TypedDict("LostEntryDict", {
     "record": "bytes | None",
     "sealed": "str | None",
     "subject_stays": "bool | None",
+    "matter": "bytes | None",
 }, total=False)
 
 RepeatErasuresRequestDict = _t.TypedDict("RepeatErasuresRequestDict", {
@@ -3120,6 +3129,7 @@ RepeatErasuresRequestDict = _t.TypedDict("RepeatErasuresRequestDict", {
     "restore_entry": "int | None",
     "dry_run": "bool | None",
     "end": "_recovery_service.ReplayEnd | ReplayEndName | None",
+    "part": "_recovery_service.ReplayPart | ReplayPartName | None",
 }, total=False)
 
 RecoveryTaskDict = _t.TypedDict("RecoveryTaskDict", {
@@ -3137,5 +3147,8 @@ RepeatErasuresResponseDict = _t.TypedDict("RepeatErasuresResponseDict", {
     "galleries": "int | None",
     "tasks": "_t.Iterable[_recovery_service.RecoveryTask | RecoveryTaskDict] | None",
     "protections": "int | None",
+    "holds": "int | None",
+    "releases": "int | None",
+    "expired": "int | None",
     "receipt": "_common.Receipt | ReceiptDict | None",
 }, total=False)

@@ -880,7 +880,9 @@ public abstract sealed class Calls permits Client {
    * in the audit log and its own response, in the order in which they are done. A stream that
    * breaks is resumed by sending again what was not answered. The caller may have eight
    * requests unanswered at first, then as many as the last response allows; more end the stream
-   * with RESOURCE_EXHAUSTED.
+   * with RESOURCE_EXHAUSTED. Unlike in Enrol, a picture without encounter.captured_at replaces
+   * no other. Under <code>supersede</code>, it gets REFER with NEWER_CAPTURE if its subject has
+   * a picture of that type.
    */
   public Responses<BulkEnrolResponse> bulkEnrol(Source<BulkEnrolRequest, BulkEnrolRequest.Builder> source) {
     return stream("biomatch.v1.EnrolmentService/BulkEnrol", source, BulkEnrolRequest::newBuilder, BulkEnrolResponse.getDefaultInstance());
@@ -2703,10 +2705,7 @@ public abstract sealed class Calls permits Client {
     return findPseudonymsAsync(request.build());
   }
 
-  /**
-   * Erases what lost entries had erased, repeats their protections, and reports their legal
-   * holds.
-   */
+  /** Erases what lost entries had erased, and repeats their protections and legal holds. */
   public RepeatErasuresResponse repeatErasures(RepeatErasuresRequest request) {
     return Tasks.await(repeatErasuresAsync(request));
   }

@@ -103,7 +103,8 @@ public final class Constants {
       biomatch.v1.Common.Reason.REASON_FACES_DIFFER;
   /**
    * The purpose keeps the newest capture, and the subject has a newer one. This one is not
-   * stored, and nothing has to be done.
+   * stored, and nothing has to be done. In BulkEnrol, a picture without its time of capture
+   * counts as the older one.
    */
   public static final biomatch.v1.Common.Reason REASON_NEWER_CAPTURE =
       biomatch.v1.Common.Reason.REASON_NEWER_CAPTURE;
@@ -909,6 +910,21 @@ public final class Constants {
   /** It changed a protecting record. All lost changes of one record belong into one call. */
   public static final biomatch.v1.RecoveryServiceOuterClass.LostAction LOST_ACTION_PROTECT =
       biomatch.v1.RecoveryServiceOuterClass.LostAction.LOST_ACTION_PROTECT;
+  /** The erasures and the protections. */
+  public static final biomatch.v1.RecoveryServiceOuterClass.ReplayPart REPLAY_PART_UNSPECIFIED =
+      biomatch.v1.RecoveryServiceOuterClass.ReplayPart.REPLAY_PART_UNSPECIFIED;
+  /**
+   * The releases of legal holds. They are made only while a replay is due, and are tasks
+   * otherwise.
+   */
+  public static final biomatch.v1.RecoveryServiceOuterClass.ReplayPart REPLAY_PART_RELEASES =
+      biomatch.v1.RecoveryServiceOuterClass.ReplayPart.REPLAY_PART_RELEASES;
+  /**
+   * The legal holds that stood at the end. Each is placed for the matter "sha256:" and its hash
+   * in hexadecimal.
+   */
+  public static final biomatch.v1.RecoveryServiceOuterClass.ReplayPart REPLAY_PART_HOLDS =
+      biomatch.v1.RecoveryServiceOuterClass.ReplayPart.REPLAY_PART_HOLDS;
   /** The wait continues. */
   public static final biomatch.v1.RecoveryServiceOuterClass.ReplayEnd REPLAY_END_UNSPECIFIED =
       biomatch.v1.RecoveryServiceOuterClass.ReplayEnd.REPLAY_END_UNSPECIFIED;
@@ -921,10 +937,13 @@ public final class Constants {
   /** Never sent. */
   public static final biomatch.v1.RecoveryServiceOuterClass.RecoveryTaskKind RECOVERY_TASK_KIND_UNSPECIFIED =
       biomatch.v1.RecoveryServiceOuterClass.RecoveryTaskKind.RECOVERY_TASK_KIND_UNSPECIFIED;
-  /** Place the lost hold again. */
+  /**
+   * A lost hold could not be placed, because its subject is not enrolled or has too many.
+   * Replay again later.
+   */
   public static final biomatch.v1.RecoveryServiceOuterClass.RecoveryTaskKind RECOVERY_TASK_KIND_HOLD_LOST =
       biomatch.v1.RecoveryServiceOuterClass.RecoveryTaskKind.RECOVERY_TASK_KIND_HOLD_LOST;
-  /** A hold that was released may stand again. */
+  /** A hold that was released stands again. Release it. */
   public static final biomatch.v1.RecoveryServiceOuterClass.RecoveryTaskKind RECOVERY_TASK_KIND_RELEASE_LOST =
       biomatch.v1.RecoveryServiceOuterClass.RecoveryTaskKind.RECOVERY_TASK_KIND_RELEASE_LOST;
   /** A hold prevents the erasure. */
