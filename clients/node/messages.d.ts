@@ -2179,7 +2179,8 @@ export interface StreamChangesRequest {
   history?: PeerHistoryInput | null | undefined;
   /**
    * Instead of first and after: only compares the log with one that ends here. The stream has one response,
-   * without changes, and no role changes.
+   * without changes, and no role changes. It ends with SHUTTING_DOWN if the daemon is a leader that stops, and
+   * this place is its last.
    */
   compare?: ChangePlaceInput | null | undefined;
   /** The caller's time, unless it doubts its clock. A leader that doubts its own uses this one. */
@@ -2195,8 +2196,8 @@ export interface PromoteStandbyRequest {
   request_id?: string | null | undefined;
   requestId?: string | null | undefined;
   /**
-   * Also promotes a standby that is stale, pruned or diverged, or a daemon whose store went back. The changes that
-   * it lacks are lost.
+   * Also promotes a standby without a handover, or a daemon whose store went back. The changes that it lacks are
+   * lost, so a replay is then due.
    */
   force?: boolean | null | undefined;
 }
@@ -4896,6 +4897,10 @@ export interface StreamChangesResponse {
   awaits_replay: boolean;
   /** In the answer to compare: the sender's version. Releases before 2.0.0 leave it empty. */
   version: string;
+  /** In place of awaits_replay: a replay is due only because of a forced promotion, so gates stay open. */
+  awaits_replay_after_promotion: boolean;
+  /** With either of the two: the time at which that replay has to begin, if it is known. */
+  lost_since: Timestamp | null;
 }
 
 /** The standby is the leader. */
@@ -4909,10 +4914,17 @@ export interface PromoteStandbyResponse {
   in_step_at: Timestamp | null;
   /** Changes that the leader had announced and that have not arrived. More may be missing. */
   missing_changes: string;
-  /** Why force was needed: STANDBY_STALE, CHANGES_PRUNED, CHANGES_DIVERGED or STORE_WENT_BACK. Empty if it was not. */
+  /**
+   * Why force was needed: CHANGES_PRUNED, CHANGES_DIVERGED, STORE_WENT_BACK, or else STANDBY_BEHIND for a missing
+   * handover. Empty if it was not.
+   */
   forced_despite: string;
   /** Which store had more when the two last differed, in words. Empty if they have agreed since. */
   history: string;
+  /** True if a replay is due. Imports fail with REPLAY_DUE until it is done. */
+  awaits_replay: boolean;
+  /** With awaits_replay: erasures and enrolments since this time may be missing. Unset if it is not known. */
+  lost_since: Timestamp | null;
   /** The entry that this call left in the audit log. */
   receipt: Receipt | null;
 }
@@ -5678,12 +5690,14 @@ export interface ListRestoresResponse {
   /** Always true: RepeatErasures accepts the actions DEACTIVATE, ACTIVATE and PROTECT. */
   repeats_protections: boolean;
   /**
-   * True if a restore may have brought erased people back. Calls that use stored faces then fail with REPLAY_DUE,
-   * unless only the record of this state is damaged.
+   * True if a restore, a copied store or a forced promotion may have brought erased people back. Calls that use
+   * stored faces then fail with REPLAY_DUE, unless only the record of this state is damaged.
    */
   awaits_replay: boolean;
-  /** With awaits_replay: the time of the last change that the restored backup had, if that is known. */
+  /** With awaits_replay: the time of the last change that the store had before the loss, if that is known. */
   lost_since: Timestamp | null;
+  /** With awaits_replay: the only cause is a forced promotion. Then only imports fail. */
+  after_promotion: boolean;
   /** The entry that this call left in the audit log. */
   receipt: Receipt | null;
 }
@@ -6002,8 +6016,9 @@ export interface Calls {
   /** Reads the same files as Reload, and reports what that call would do. It changes nothing. */
   PreviewReload(request: PreviewReloadRequest, options?: CallOptions): Promise<PreviewReloadResponse>;
   /**
-   * Makes a standby the leader. Stop its old leader first. Fails with STANDBY_BEHIND if the standby is stale,
-   * pruned or diverged. An old leader that can be reached accepts no changes once this returns.
+   * Makes a standby the leader. Stop its old leader first. Fails with STANDBY_BEHIND unless that leader has handed
+   * over all changes in the last five minutes. An old leader that can be reached accepts no changes once this
+   * returns.
    */
   PromoteStandby(request: PromoteStandbyRequest, options?: CallOptions): Promise<PromoteStandbyResponse>;
   /**
@@ -6087,7 +6102,7 @@ export interface Streams {
   Backup(request: BackupRequest, options?: CallOptions): AsyncGenerator<BackupResponse, void>;
   /**
    * Streams the change log from any place, then every new change, until the caller disconnects. Standbys follow
-   * this.
+   * this. If the stream has had a response, it ends with SHUTTING_DOWN only after the daemon's last change.
    */
   StreamChanges(request: StreamChangesRequest, options?: CallOptions): AsyncGenerator<StreamChangesResponse, void>;
 }

@@ -310,7 +310,7 @@ groups:
         expr: biomatch_replay_awaited > 0
         labels: {severity: warning}
         annotations:
-          summary: "After a restore, calls that use stored faces fail until the audit log is replayed."
+          summary: "Erased people may be back until the audit log is replayed."
           runbook: /usr/share/doc/biomatchd/runbook.md#biomatchreplayawaited
 
       - alert: BiomatchAuditFeedStopped

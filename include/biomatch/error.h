@@ -165,8 +165,7 @@ enum grpc_status {
 	  "another daemon is the leader now; make this one its standby")                           \
 	X(ESTALE, "STANDBY_STALE", UNAVAILABLE,                                                    \
 	  "the standby has not kept up with its leader for longer than follow.max_age")            \
-	X(EBEHIND, "STANDBY_BEHIND", FAILED_PRECONDITION,                                          \
-	  "the standby may lack changes; let it catch up, or promote it with force")               \
+	X(EBEHIND, "STANDBY_BEHIND", FAILED_PRECONDITION, "the standby may lack changes")          \
 	X(EPEEROLD, "PEER_TOO_OLD", FAILED_PRECONDITION,                                           \
 	  "a daemon of the pair or cluster is too old")                                            \
 	X(EUNSETTLED, "ROLE_UNSETTLED", UNAVAILABLE,                                               \

@@ -935,7 +935,7 @@ const struct command commands[] = {
 	 run_standby_prepare, NULL, "standby prepare standby two.example", "", "Running the service"},
 	{"standby promote", "", "Make a standby the leader; stop the old leader first",
 	 0, 0, NEEDS_BOTH, (const struct argp_option[]){
-		{"force", KEY_FORCE, NULL, 0, "Promote a standby that is stale, pruned or diverged; what it lacks is lost", 0},
+		{"force", KEY_FORCE, NULL, 0, "Promote a standby without a handover; what it lacks is lost, and a replay is due", 0},
 		{"request-id", KEY_REQUEST_ID, "ID", 0, "Id under which the write can be repeated [random]", 0},
 		{0}},
 	 run_standby_promote, NULL, "standby promote --target=standby.example:8443", "", "Running the service"},

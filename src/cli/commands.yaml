@@ -150,7 +150,7 @@ options:
     value: ID
     help: Id of the encounter (one file only)
   force:
-    help: Promote a standby that is stale, pruned or diverged; what it lacks is lost
+    help: Promote a standby without a handover; what it lacks is lost, and a replay is due
   confirm:
     help: Confirm that the doubtful settings are meant; another person still has to approve
   close:
@@ -1653,9 +1653,10 @@ commands:
       are damaged or missing in the files. An erasure is unclear if the subject was merged or moved after the restore,
       for example. An encounter that a lost enrolment had superseded stays until that enrolment is sent again.
 
-      After a restore or a load, calls that use stored faces fail with REPLAY_DUE, because erased people may be back. A
-      replay ends that if it prints no warning, and leaves no erasure held, unclear or damaged. `--close`, without
-      files, ends it on your word, and needs only the operation `admin`.
+      After a restore, a load or a copied `data.mdb`, calls that use stored faces fail with REPLAY_DUE, because erased
+      people may be back. After a forced promotion, only imports do. A replay ends that if it prints no warning, and
+      leaves no erasure held, unclear or damaged. `--close`, without files, ends it on your word, and needs only the
+      operation `admin`.
 
       Until then, no encounter and no case is erased by time, because a lost hold may keep it. `--close` says how many
       encounters then expire. With `--dry-run`, it only counts them.
@@ -1741,9 +1742,10 @@ commands:
     options: [force, request-id]
     examples: standby promote --target=standby.example:8443
     manual: >-
-      Makes the standby at `--target` the leader. Stop the old leader first: what it accepts from then on is lost.
-      Prints when the standby was last in step with its leader. A standby that is stale, pruned or diverged is refused
-      (STANDBY_BEHIND) without `--force`. Needs the operation `promote` or `admin` of the purpose.
+      Makes the standby at `--target` the leader. Stop the old leader first: it hands its last changes over as it stops.
+      Without a handover in the last five minutes, the command refuses (STANDBY_BEHIND), and says since when erasures and
+      enrolments may be missing. `--force` accepts that loss. Gates then work, but a replay is due: an alert stays, and
+      imports fail, until `biomatch audit replay` has ended that. Needs the operation `promote` or `admin` of the purpose.
 
   node prepare:
     usage: FOLDER NAME HOST...

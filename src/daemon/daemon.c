@@ -32,6 +32,7 @@
 #include "policy/review.h"
 #include "process.h"
 #include "reload.h"
+#include "service/peer_state.h"
 #include "store/db/db.h"
 #include "store/gallery/gallery.h"
 #include "store/keys/keys.h"
@@ -591,9 +592,16 @@ int daemon_open(const struct conf *conf, const char *listen, struct daemon **out
 
 void daemon_close(struct daemon *daemon)
 {
-	log_notice("daemon_draining", "limit_ms=%u", daemon->conf->server.drain);
+	const uint32_t drain_ms = daemon->conf->server.drain;
+	const int64_t end_ns = clock_monotonic_ns() + drain_ms * CLOCK_NS_PER_MS;
+	bool has_time;
+
+	log_notice("daemon_draining", "limit_ms=%u", drain_ms);
 	service_drain(daemon->service);
-	daemon_close_parts(daemon, daemon->conf->server.drain);
+	/* The last quarter is for the calls that are still open if the standby has not come. */
+	has_time = service_hand_over(daemon->service, drain_ms - drain_ms / 4, daemon_told_to_hurry,
+				     NULL);
+	daemon_close_parts(daemon, has_time ? (uint32_t)clock_poll_timeout(end_ns) : 0);
 	log_notice("daemon_ended", NULL);
 }
 

@@ -118,8 +118,10 @@ static int upgrade_read_replay(const struct conf *conf, bool *is_due,
 		const bool may_catch_up =
 			!strcmp(conf->store.log, "postgresql") ||
 			(conf->follow.leader && changes_role(&txn) != CHANGES_PROMOTED);
+		const struct audit_replay_due due = audit_replay_due(&txn);
 
-		*is_due = audit_awaits_replay(audit_replay_due(&txn), may_catch_up);
+		*is_due = audit_awaits_replay(due, may_catch_up) &&
+			  !audit_awaits_after_promotion(due);
 		error = txn.error;
 		db_abort(&txn);
 	}

@@ -9,6 +9,7 @@
 #define SERVICE_PEER_STATE_H
 
 #include <stdbool.h>
+#include <stdint.h>
 
 #define PEER_HISTORY_LEN 224
 
@@ -24,5 +25,12 @@ struct peer_state {
 };
 
 struct peer_state service_peer_state(struct service *service);
+/*
+ * After service_drain, and while the transport still listens: a leader waits until its standby has
+ * shown that it has the last change, and logs an error otherwise. Returns false if `hurry` has
+ * ended the wait. The thread that stops the daemon.
+ */
+bool service_hand_over(struct service *service, uint32_t wait_ms, bool (*hurry)(void *ctx),
+		       void *ctx);
 
 #endif

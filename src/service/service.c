@@ -412,8 +412,8 @@ static void service_set_turn(struct service_call *call)
 
 /*
  * Makes the call one of the service's. BM_EDRAIN for a stream that would not end by itself; one
- * that is listed may be ended at any time. The same for every call, once a standby has the last
- * change.
+ * that is listed may be ended at any time. The same for every call but the standby's, once its
+ * stream has caught up.
  */
 static int service_add_call(struct service *service, struct service_call *call)
 {
@@ -424,7 +424,7 @@ static int service_add_call(struct service *service, struct service_call *call)
 	call->contact = writer_contact(service->options.writer);
 	pthread_mutex_lock(&service->lock);
 	former = service_turn_policy(service);
-	if (service->draining && (stays || feeder_has_sent_all(service->feeder))) {
+	if (service->draining && (stays || feeder_refuses(service->feeder, call->rpc))) {
 		error = BM_EDRAIN;
 	} else {
 		atomic_fetch_add(&call->owners, 1);

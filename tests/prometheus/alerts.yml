@@ -580,7 +580,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: "a:8444", job: biomatchd}
             exp_annotations:
-              summary: After a restore, calls that use stored faces fail until the audit log is replayed.
+              summary: Erased people may be back until the audit log is replayed.
               runbook: /usr/share/doc/biomatchd/runbook.md#biomatchreplayawaited
       - {eval_time: 20m, alertname: BiomatchReplayAwaited, exp_alerts: []}
 

@@ -183,14 +183,15 @@ func (c *Client) PreviewReload(ctx context.Context, request *v1.PreviewReloadReq
 }
 
 // StreamChanges is a call of AdminService. Streams the change log from any place, then every new change, until the
-// caller disconnects. Standbys follow this.
+// caller disconnects. Standbys follow this. If the stream has had a response, it ends with SHUTTING_DOWN only after
+// the daemon's last change.
 func (c *Client) StreamChanges(ctx context.Context, request *v1.StreamChangesRequest, handle func(*v1.StreamChangesResponse) error) error {
 	return stream(ctx, c, method{"biomatch.v1.AdminService", "StreamChanges"}, noWindow, FromSlice(request), handle)
 }
 
 // PromoteStandby is a call of AdminService. Makes a standby the leader. Stop its old leader first. Fails with
-// STANDBY_BEHIND if the standby is stale, pruned or diverged. An old leader that can be reached accepts no changes
-// once this returns.
+// STANDBY_BEHIND unless that leader has handed over all changes in the last five minutes. An old leader that can be
+// reached accepts no changes once this returns.
 func (c *Client) PromoteStandby(ctx context.Context, request *v1.PromoteStandbyRequest) (*v1.PromoteStandbyResponse, error) {
 	return unary[v1.PromoteStandbyResponse](ctx, c, method{"biomatch.v1.AdminService", "PromoteStandby"}, request)
 }

@@ -148,8 +148,7 @@ const (
 	ReasonSuperseded Reason = "SUPERSEDED"
 	// ReasonStandbyStale (UNAVAILABLE): the standby has not kept up with its leader for longer than follow.max_age.
 	ReasonStandbyStale Reason = "STANDBY_STALE"
-	// ReasonStandbyBehind (FAILED_PRECONDITION): the standby may lack changes; let it catch up, or promote it with
-	// force.
+	// ReasonStandbyBehind (FAILED_PRECONDITION): the standby may lack changes.
 	ReasonStandbyBehind Reason = "STANDBY_BEHIND"
 	// ReasonPeerTooOld (FAILED_PRECONDITION): a daemon of the pair or cluster is too old.
 	ReasonPeerTooOld Reason = "PEER_TOO_OLD"

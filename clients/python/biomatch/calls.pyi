@@ -1054,7 +1054,8 @@ class Calls:
         sent_at: _protobuf.Timestamp | _types.TimestampDict | None = ...,
     ) -> _t.Generator[_admin_service.StreamChangesResponse, None, None]:
         """Streams the change log from any place, then every new change, until the caller disconnects. Standbys
-        follow this."""
+        follow this. If the stream has had a response, it ends with SHUTTING_DOWN only after the daemon's last
+        change."""
 
     def PromoteStandby(
         self,
@@ -1064,8 +1065,9 @@ class Calls:
         request_id: str | None = ...,
         force: bool | None = ...,
     ) -> _admin_service.PromoteStandbyResponse:
-        """Makes a standby the leader. Stop its old leader first. Fails with STANDBY_BEHIND if the standby is stale,
-        pruned or diverged. An old leader that can be reached accepts no changes once this returns."""
+        """Makes a standby the leader. Stop its old leader first. Fails with STANDBY_BEHIND unless that leader has
+        handed over all changes in the last five minutes. An old leader that can be reached accepts no changes
+        once this returns."""
 
     def ExtendOutage(
         self,
@@ -2328,7 +2330,8 @@ class AsyncCalls:
         sent_at: _protobuf.Timestamp | _types.TimestampDict | None = ...,
     ) -> _t.AsyncGenerator[_admin_service.StreamChangesResponse, None]:
         """Streams the change log from any place, then every new change, until the caller disconnects. Standbys
-        follow this."""
+        follow this. If the stream has had a response, it ends with SHUTTING_DOWN only after the daemon's last
+        change."""
 
     async def PromoteStandby(
         self,
@@ -2338,8 +2341,9 @@ class AsyncCalls:
         request_id: str | None = ...,
         force: bool | None = ...,
     ) -> _admin_service.PromoteStandbyResponse:
-        """Makes a standby the leader. Stop its old leader first. Fails with STANDBY_BEHIND if the standby is stale,
-        pruned or diverged. An old leader that can be reached accepts no changes once this returns."""
+        """Makes a standby the leader. Stop its old leader first. Fails with STANDBY_BEHIND unless that leader has
+        handed over all changes in the last five minutes. An old leader that can be reached accepts no changes
+        once this returns."""
 
     async def ExtendOutage(
         self,

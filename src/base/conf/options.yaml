@@ -157,7 +157,8 @@ server:
       range: [0s, 10m]
       text: >-
         Time that open calls have to finish when the daemon stops. A client that keeps it waiting for a quarter of this,
-        with a request that does not arrive or answers that it does not read, is not waited for.
+        with a request that does not arrive or answers that it does not read, is not waited for. A leader first uses up to
+        three quarters of this time to hand its last changes over to its standby.
     queue:
       kind: count
       default: 256

@@ -13,6 +13,9 @@ static void replay_cover_loss(struct replay *replay)
 	const struct audit_restores *restores = &replay->restores;
 	const int64_t since_ms = replay->lost_since_ms;
 
+	/* A promotion loses what came after all restores, including the standby's own first one. */
+	if (replay->after_promotion)
+		replay->restores.n = 0;
 	for (size_t i = 0; i < restores->n; i++) {
 		if (restores->at[i].time_ms >= since_ms &&
 		    replay_since_ms(replay, &restores->at[i]) <= since_ms)
@@ -40,6 +43,7 @@ static int replay_list_restores(struct replay *replay)
 		if (result)
 			return result;
 		replay->is_awaited = page->awaits_replay;
+		replay->after_promotion = page->after_promotion;
 		replay->lost_since_ms = audit_time_ms(page->lost_since);
 		if (cli->options.from_s || cli->options.close)
 			return EXIT_DONE;
@@ -79,8 +83,10 @@ static int replay_print(const struct replay *replay)
 			print_fact("up to", "%s; the files have no later lost entry", reaches);
 		if (replay->is_awaited && !o->dry_run)
 			print_fact("still open",
-				   "calls that use stored faces fail until a replay leaves no "
-				   "erasure undone, or until `audit replay --close`");
+				   "%s fail until a replay leaves no erasure undone, or until "
+				   "`audit replay --close`",
+				   replay->after_promotion ? "imports"
+							   : "calls that use stored faces");
 		return EXIT_DONE;
 	}
 	root = json_pack("{s:I,s:I,s:I,s:s*,s:O,s:O,s:I,s:O,s:b,s:I,s:I}", "encounters",

@@ -37,6 +37,7 @@ struct replay {
 	struct replay_array writes;    /* that are listed if they are lost */
 	json_t *groups, *listed; /* of those writes: all by a key, and those with a lost one */
 	bool is_awaited;         /* the service warns that erased people may be back */
+	bool after_promotion;    /* and the only cause is a forced promotion */
 	int64_t lost_since_ms;   /* by the service; 0 if it does not know */
 	bool leaves_erasure;     /* a task is an erasure that was not repeated */
 	bool is_same_log;        /* the files join the service's log where it was last restored */

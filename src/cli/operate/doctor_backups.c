@@ -164,8 +164,8 @@ void doctor_backups(struct doctor *d, const struct reading *metrics)
 		doctor_say(
 			d, DOCTOR_WARN, "restore",
 			"biomatch audit replay FILE...  # with the audit feed's files; if nobody "
-			"was erased after the backup, give --close instead",
-			"people who were erased after the restored backup may be back, so calls "
-			"that use "
-			"stored faces fail with REPLAY_DUE");
+			"was erased in the lost time, give --close instead",
+			"erased people may be back: after a restore or a copied store, calls "
+			"that use stored faces fail with REPLAY_DUE, and after a forced "
+			"promotion imports do");
 }

@@ -20,6 +20,13 @@ static void standby_print_promoted(const Biomatch__V1__PromoteStandbyResponse *r
 		print_fact("forced", "despite %s", r->forced_despite);
 	if (*r->history)
 		print_fact("history", "%s", r->history);
+	if (r->awaits_replay) {
+		time_format(r->lost_since, when);
+		print_fact("replay due", "erasures and enrolments since %s may be missing",
+			   r->lost_since ? when : "an unknown time");
+		print_fact("next",
+			   "run `biomatch audit replay` with the former leader's audit feed");
+	}
 	print_receipt(r->receipt);
 }
 

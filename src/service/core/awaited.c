@@ -1,5 +1,6 @@
 #include "awaited.h"
 
+#include "biomatch/v1/enrolment_service.pb-c.h"
 #include "watch/metrics/scrape.h"
 
 /* A standby that is promoted before it has caught up can no longer get what it lacks. */
@@ -38,6 +39,16 @@ static bool awaited_uses_stored_faces(const struct service_call *call)
 	}
 }
 
+/*
+ * An import asks which people were erased, and a lost erasure would be missing from the answer. It
+ * first has all its files examined, which can take hours, so that is refused, too.
+ */
+static bool awaited_is_import(const struct service_call *call)
+{
+	return call->rpc->request == WIRE_REQUEST(ExamineFile) ||
+	       (call->stream && call->stream->rpc->request == WIRE_REQUEST(BulkEnrol));
+}
+
 int awaited_check(const struct service_call *call)
 {
 	struct db_txn txn;
@@ -48,7 +59,9 @@ int awaited_check(const struct service_call *call)
 	error = db_begin_read(call->service->options.db, &txn);
 	if (error)
 		return error;
-	error = awaited_replay(call->service, &txn) ? BM_EREPLAYDUE : 0;
+	if (awaited_replay(call->service, &txn) &&
+	    (awaited_is_import(call) || !audit_awaits_after_promotion(audit_replay_due(&txn))))
+		error = BM_EREPLAYDUE;
 	db_abort(&txn);
 	return error;
 }

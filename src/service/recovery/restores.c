@@ -52,15 +52,16 @@ static int restores_look_up(struct service_call *call, struct db_txn *txn, Proto
 static int restores_describe_loss(struct service_call *call, struct db_txn *txn,
 				  Biomatch__V1__ListRestoresResponse *out)
 {
-	const int64_t since_ms = audit_replay_due(txn).since_ms;
+	const struct audit_replay_due due = audit_replay_due(txn);
 
 	out->awaits_replay = awaited_warning(call->service, txn);
-	if (!out->awaits_replay || !since_ms)
+	out->after_promotion = audit_awaits_after_promotion(due);
+	if (!out->awaits_replay || !due.since_ms)
 		return 0;
 	out->lost_since = call_message(call, &google__protobuf__timestamp__descriptor);
 	if (!out->lost_since)
 		return BM_ENOMEM;
-	wire_set_time(out->lost_since, since_ms);
+	wire_set_time(out->lost_since, due.since_ms);
 	return 0;
 }
 

@@ -96,10 +96,20 @@ void audit_note_loss(struct db_txn *txn, int64_t since_ms, bool may_catch_up)
 	struct audit_replay_due due = audit_replay_due(txn);
 
 	/* The backup may be of a store that still awaited the replay of an earlier loss. */
-	if (due.round % 2 == 0)
+	if (!audit_awaits_replay(due, true))
 		due.since_ms = since_ms;
 	due.pending = AUDIT_MAY_CATCH_UP;
 	audit_set_replay_due(txn, may_catch_up ? due : audit_decide_replay(due, true));
+}
+
+struct audit_replay_due audit_add_promotion(struct audit_replay_due due, int64_t since_ms)
+{
+	if (audit_awaits_replay(due, false))
+		return due;
+	/* A damaged record may have had an earlier time. */
+	due.since_ms = due.pending == AUDIT_UNREADABLE ? 0 : since_ms;
+	due.pending = AUDIT_PROMOTED;
+	return due;
 }
 
 static Google__Protobuf__Timestamp *fork_time(int64_t ms, Google__Protobuf__Timestamp *room)

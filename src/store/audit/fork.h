@@ -37,11 +37,13 @@ enum audit_loss {
 	AUDIT_MAY_CATCH_UP, /* a restored node or standby has lost nothing if it does */
 	AUDIT_HAS_LOST,     /* the store has seeded a log, whose nodes may know a later round */
 	AUDIT_UNREADABLE,   /* never stored: the record is damaged */
+	AUDIT_PROMOTED,     /* a standby was promoted without a handover */
 };
 
 /*
- * Whether a restore may have brought erased people back. A restore begins a round, and a replay
- * ends it. The nodes of a cluster share this by adopting the highest number.
+ * Whether the store may lack erasures. A store that went back begins a round, and a replay ends it.
+ * The nodes of a cluster share this by adopting the highest number. A forced promotion begins no
+ * round, so that a later restore can be told from it.
  */
 struct audit_replay_due {
 	uint64_t checksum;
@@ -63,11 +65,19 @@ static inline bool audit_awaits_replay(struct audit_replay_due due, bool may_cat
 				 !(due.pending == AUDIT_MAY_CATCH_UP && may_catch_up));
 }
 
+/* Returns whether a replay is due only because of a forced promotion. */
+static inline bool audit_awaits_after_promotion(struct audit_replay_due due)
+{
+	return due.round % 2 == 0 && due.pending == AUDIT_PROMOTED;
+}
+
 /* A missing record reads as all zeros, and a damaged one as AUDIT_UNREADABLE. */
 struct audit_replay_due audit_replay_due(struct db_txn *txn);
 /* Writes only if the record has changed. */
 void audit_set_replay_due(struct db_txn *txn, struct audit_replay_due due);
 void audit_note_loss(struct db_txn *txn, int64_t since_ms, bool may_catch_up);
+/* Returns the record after a forced promotion. A replay that is due already stays as it is. */
+struct audit_replay_due audit_add_promotion(struct audit_replay_due due, int64_t since_ms);
 /* Returns the record without a pending loss, and with a replay that is awaited or is not. */
 struct audit_replay_due audit_decide_replay(struct audit_replay_due due, bool is_awaited);
 

@@ -194,6 +194,13 @@ struct changes_standing changes_standing(struct db_txn *txn);
 void changes_set_standing(struct db_txn *txn, const struct changes_standing *standing);
 struct changes_origin changes_origin(struct db_txn *txn);
 void changes_set_origin(struct db_txn *txn, const struct changes_origin *origin);
+/*
+ * Returns when a leader that stopped has handed over the change at which this log still ends. It is
+ * 0 if none has, or if the record is damaged.
+ */
+int64_t changes_handover_ms(struct db_txn *txn);
+/* Stores that for the present end of the log. 0 removes the record. */
+int changes_set_handover(struct db_txn *txn, int64_t at_ms) BM_MUST_CHECK;
 /* Returns whether this store, or the one that it is a copy of, was ever one of a pair. */
 bool changes_had_peer(struct db_txn *txn);
 /* A restored store forgets its role, and remembers that it may have gone back. */

@@ -93,6 +93,49 @@ void changes_set_contact(struct db_txn *txn, struct changes_contact *contact)
 		db_delete(txn, DB_META, standing_contact_key());
 }
 
+struct handover_record {
+	uint64_t sum;
+	uint64_t sequence;
+	int64_t at_ms;
+};
+
+static struct bytes standing_handover_key(void)
+{
+	return bytes_of_text("handover");
+}
+
+int64_t changes_handover_ms(struct db_txn *txn)
+{
+	struct handover_record record;
+	struct changes_place head;
+	struct bytes value;
+
+	if (!db_get(txn, DB_META, standing_handover_key(), &value) ||
+	    db_record_check(value, sizeof(record)) || changes_head(txn, &head))
+		return 0;
+	memcpy(&record, value.data, sizeof(record));
+	return record.sequence == head.sequence ? record.at_ms : 0;
+}
+
+int changes_set_handover(struct db_txn *txn, int64_t at_ms)
+{
+	struct handover_record record = {.at_ms = at_ms};
+	struct changes_place head;
+	int error;
+
+	if (!at_ms) {
+		if (db_get(txn, DB_META, standing_handover_key(), NULL))
+			db_delete(txn, DB_META, standing_handover_key());
+		return txn->error;
+	}
+	error = changes_head(txn, &head);
+	if (error)
+		return error;
+	record.sequence = head.sequence;
+	db_put_record(txn, DB_META, standing_handover_key(), &record, sizeof(record));
+	return txn->error;
+}
+
 bool changes_had_peer(struct db_txn *txn)
 {
 	const struct changes_standing standing = changes_standing(txn);
@@ -120,5 +163,6 @@ void changes_mark_restored(struct db_txn *txn)
 	changes_set_role(txn, CHANGES_AS_CONFIGURED);
 	changes_set_origin(txn, &origin);
 	db_delete(txn, DB_META, standing_key());
+	db_delete(txn, DB_META, standing_handover_key());
 	changes_set_contact(txn, NULL);
 }

@@ -81,6 +81,16 @@ bool contact_allows_reads(const struct writer *writer)
 	return counts && is_recent;
 }
 
+int64_t writer_reads_left_ms(const struct writer *writer)
+{
+	struct contact *contact = contact_lock(writer);
+	const int64_t left_ms =
+		MAX(contact->max_age_ms, contact->extended_ms) - contact_age_ms(contact);
+
+	pthread_mutex_unlock(&contact->lock);
+	return writer_may_read(writer) ? 0 : MAX(left_ms, 0);
+}
+
 static bool contact_is_cut_off(const struct contact *contact)
 {
 	return contact->state != CONTACT_MADE || contact->is_lost ||

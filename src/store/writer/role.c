@@ -132,12 +132,3 @@ int role_may_read(const struct writer *writer)
 		return role->read;
 	return contact_allows_reads(writer) ? 0 : BM_ESTALE;
 }
-
-int writer_may_take_over(const struct writer *writer)
-{
-	const int64_t age_ms = writer_age_ms(writer);
-
-	if (writer_role(writer) != WRITER_FOLLOWS)
-		return role_may_read(writer);
-	return age_ms < 0 || age_ms > writer_contact(writer).max_age_ms ? BM_ESTALE : 0;
-}

@@ -173,8 +173,8 @@ int64_t writer_age_ms(const struct writer *writer);
 /* The log or the leader could not be reached. The contact from before the start counts now. */
 void writer_set_lost(struct writer *writer);
 void writer_set_max_age(struct writer *writer, uint32_t max_age_ms);
-/* As writer_may_read, but neither an extension nor a contact from before the start counts. */
-int writer_may_take_over(const struct writer *writer);
+/* Returns how much longer a node or a standby answers reads without a contact; 0 if it does not. */
+int64_t writer_reads_left_ms(const struct writer *writer);
 
 /* When a node or a standby last had all changes. All is 0 for any other daemon. */
 struct writer_contact {

@@ -331,7 +331,7 @@ BiomatchVaultDumpOld:
   follows: [BiomatchBackupOld, BiomatchVaultOld]
 
 BiomatchReplayAwaited:
-  summary: After a restore, calls that use stored faces fail until the audit log is replayed.
+  summary: Erased people may be back until the audit log is replayed.
   severity: warning
   what: biomatch_replay_awaited
   test: above 0

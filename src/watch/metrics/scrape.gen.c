@@ -44,7 +44,7 @@ const struct scrape_family scrape_families[SCRAPE_FAMILIES] = {
 	{{"biomatch_vault_copy_suspended", "gauge", "1 if this store was restored, and copies nothing to the vault until biomatchd --resume-copy.", {NULL}}, false},
 	{{"biomatch_vault_dump_age_seconds", "gauge", "On a node, the age of PostgreSQL's backup in the vault; since 1970 if there was none.", {NULL}}, false},
 	{{"biomatch_vault_dump_age_limit_seconds", "gauge", "The age that PostgreSQL's backup may reach, which is 36 hours, or store.postgresql.erase_within if that is less.", {NULL}}, false},
-	{{"biomatch_replay_awaited", "gauge", "1 if a restore may have brought erased people back, until a replay has ended that.", {NULL}}, false},
+	{{"biomatch_replay_awaited", "gauge", "1 if a restore, a copied store or a forced promotion may have brought erased people back, until a replay.", {NULL}}, false},
 	{{"biomatch_backup_failed", "gauge", "1 if a backup has failed or was killed, and none has succeeded since.", {NULL}}, false},
 	{{"biomatch_audit_entries_total", "counter", "Entries of the audit log.", {NULL}}, false},
 	{{"biomatch_audit_unindexed_entries", "gauge", "Entries of the audit log that a query has to read one by one. Up to 1,023 are normal.", {NULL}}, false},

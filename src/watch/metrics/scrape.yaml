@@ -140,7 +140,7 @@ biomatch_vault_dump_age_limit_seconds:
   help: The age that PostgreSQL's backup may reach, which is 36 hours, or store.postgresql.erase_within if that is less.
 biomatch_replay_awaited:
   kind: gauge
-  help: 1 if a restore may have brought erased people back, until a replay has ended that.
+  help: 1 if a restore, a copied store or a forced promotion may have brought erased people back, until a replay.
 biomatch_backup_failed:
   kind: gauge
   help: 1 if a backup has failed or was killed, and none has succeeded since.

@@ -241,6 +241,8 @@ class Page(unittest.TestCase):
         for name in ("new.tar", "two.backup", "backup.key"):
             shutil.move(two.home / name, one.home)
         follow(one, unpack, start)
+        self.assertEqual(two.doctor()["restore"]["verdict"], "warn")
+        two.paste("biomatch audit replay --close --purpose=administration")
         two.paste(two.doctor()["copy"]["fix"])
         two.copy_a_backup()
         wait_for(lambda: two.doctor()["go live"]["verdict"] == "good", "the new standby")

@@ -270,7 +270,7 @@ class Standby(CutOff):
 
     def accept_writes(self) -> None:
         self.assertEqual(once(self.send, arrival("ada", can_resend=False)), self.refusal)
-        self.assertEqual(self.far.ask("standby", "promote").returncode, 0)
+        self.assertEqual(self.far.ask("standby", "promote", "--force").returncode, 0)
 
     def test_the_backlog_yields_to_a_gate(self) -> None:
         far = self.far

@@ -56,7 +56,7 @@ class Store(Lasting):
         caught = attack(standby, "hana")
         self.assertEqual((said(caught), caught.case_id), ("PRESENTATION_ATTACK", ""))
         self.assertEqual((gate(standby, "hana"), compare(standby)), ("EARLIER_FINDING", "FOLLOWS_ANOTHER"))
-        self.assertEqual(standby.ask("standby", "promote").returncode, 0)
+        self.assertEqual(standby.ask("standby", "promote", "--force").returncode, 0)
         standby.daemon.wait_until_idle("suspicions")
         self.assertEqual(gate(self.serve(standby), "hana"), "EARLIER_FINDING")
         self.find_all(standby)
@@ -69,7 +69,7 @@ class Store(Lasting):
         self.site.desk.does("Enrolment.DeleteSubject", subject_id="hana")
         level(self.site, standby)
         self.site.kill()
-        self.assertEqual(standby.ask("standby", "promote").returncode, 0)
+        self.assertEqual(standby.ask("standby", "promote", "--force").returncode, 0)
         standby.daemon.wait_until_idle("suspicions")
         self.assertEqual([one.subject_id for one in standby.desk.does("Case.ListReferrals").referrals], ["bea"])
 

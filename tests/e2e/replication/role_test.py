@@ -117,7 +117,8 @@ class RoleTest(Pair):
             requests, bulk = self.bulk(leader, "s%d" % turn)
             streams = [bulk, self.walk(leader)] if turn < 2 else [bulk]
             self.in_step(leader, standby)
-            self.assertRegex(self.promote(standby), r"in step +last at \d{4}-")
+            self.assertIn("its leader still runs", standby.ask("standby", "promote").stderr)
+            self.assertRegex(self.take_over(standby), r"in step +last at \d{4}-")
             self.assertEqual(self.refusal(leader), refusal)
             self.enrol(standby, "t%d" % turn)
             requests.put(self.enrolment("refused"))
@@ -154,7 +155,7 @@ class RoleTest(Pair):
         """Each was promoted while the other was away. The later one keeps the lead."""
         self.in_step()
         self.a.kill()
-        self.promote(self.b)
+        self.take_over(self.b)
         self.enrol(self.b, "lost")
         self.b.kill()
         self.a.configure(follow(self.b))
@@ -180,7 +181,7 @@ class RoleTest(Pair):
         self.assertTrue(away - 0.01 <= seconds < math.inf, seconds)
         done = self.b.ask("standby", "promote")
         self.assertNotEqual(done.returncode, 0)
-        self.assertRegex(done.stderr, r"it is stale .*last in step: \d{4}-.*--force")
+        self.assertRegex(done.stderr, r"has not handed over.* since \d{4}-.*--force")
         # That it was pruned is remembered when the leader is gone again.
         self.a.start()
         wait_for(lambda: "CHANGES_PRUNED" in self.b.daemon.log(), "the standby to be refused")
@@ -213,7 +214,7 @@ class RoleTest(Pair):
         self.assertEqual(position(self.b), before)
         self.assertTrue(math.isnan(self.lag(self.b)[0]))
         # Both lead while the line is cut, and no longer.
-        self.assertRegex(self.promote(self.b), r"missing +at least %d changes" % (position(self.a) - before))
+        self.assertRegex(self.promote(self.b, "--force"), r"missing +at least %d changes" % (position(self.a) - before))
         self.assertEqual(self.a.role(), "leader")
         line.left = math.inf
         wait_for(lambda: self.a.role() == "superseded", "the old leader to be told")

@@ -60,7 +60,7 @@ class WentBackTest(Pair):
     def fail_over(self) -> None:
         self.in_step()
         self.a.kill()
-        self.promote(self.b)
+        self.take_over(self.b)
 
     def test_a_machine_is_rebuilt_from_the_new_leaders_backup(self) -> None:
         self.fail_over()
@@ -77,7 +77,7 @@ class WentBackTest(Pair):
         self.restore(self.b)
         self.says(self.b.start(), "both daemons are standbys")
         self.in_step(self.a, self.b)
-        self.promote(self.b)
+        self.take_over(self.b)
         self.assertEqual([self.holds(self.b, name) for name in ("first", "new")], [False, True])
 
     def test_the_leader_is_restored_beside_its_standby(self) -> None:
@@ -89,7 +89,7 @@ class WentBackTest(Pair):
         self.says(self.b, "this store has 1 change more")
         self.assertRegex(self.a.ask("standby", "promote").stderr, "went back.*--force.*the peer has 1 change more")
         self.a.kill()
-        self.assertRegex(self.promote(self.b), "history +this store has 1 change more")
+        self.assertRegex(self.take_over(self.b), "history +this store has 1 change more")
         self.restore(self.b, "copy-b")
         self.b.start()
         self.is_stopped(self.a.start(), "both stores have the same")

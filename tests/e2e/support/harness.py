@@ -330,6 +330,11 @@ class Daemon:
         return found
 
     def stop(self, how=signal.SIGTERM):
+        """A leader that waits for a standby which is away gets a second signal, as from an operator who knows that."""
+        self.process.send_signal(how)
+        with contextlib.suppress(subprocess.TimeoutExpired):
+            return self.process.wait(2)
+        wait_for(lambda: self.process.poll() is not None or "standby_awaited" in self.log().rpartition("daemon_draining")[2], "the daemon's end")
         self.process.send_signal(how)
         return self.process.wait(WAIT)
 

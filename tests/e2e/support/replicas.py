@@ -138,6 +138,12 @@ class Pair(Replicated):
         self.assertIn("in epoch", done.stdout)
         return done.stdout
 
+    def take_over(self, site):
+        """Does what an operator does whose leader has not handed over, and who knows that no erasure was lost."""
+        printed = self.promote(site, "--force")
+        self.close_replay(site.daemon)
+        return printed
+
     def fails(self, function, *arguments):
         with self.assertRaises(grpc.RpcError) as caught:
             function(*arguments)

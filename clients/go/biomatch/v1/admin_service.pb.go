@@ -3661,7 +3661,8 @@ type StreamChangesRequest struct {
 	// epoch, that leader stops with STORE_WENT_BACK.
 	History *PeerHistory `protobuf:"bytes,5,opt,name=history,proto3" json:"history,omitempty"`
 	// Instead of first and after: only compares the log with one that ends here. The stream has one
-	// response, without changes, and no role changes.
+	// response, without changes, and no role changes. It ends with SHUTTING_DOWN if the daemon is a
+	// leader that stops, and this place is its last.
 	Compare *ChangePlace `protobuf:"bytes,6,opt,name=compare,proto3" json:"compare,omitempty"`
 	// The caller's time, unless it doubts its clock. A leader that doubts its own uses this one.
 	SentAt        *timestamppb.Timestamp `protobuf:"bytes,7,opt,name=sent_at,json=sentAt,proto3" json:"sent_at,omitempty"`
@@ -3768,7 +3769,11 @@ type StreamChangesResponse struct {
 	// True if a restore may have brought erased people back into the sender's store, and so into the standby's.
 	AwaitsReplay bool `protobuf:"varint,9,opt,name=awaits_replay,json=awaitsReplay,proto3" json:"awaits_replay,omitempty"`
 	// In the answer to compare: the sender's version. Releases before 2.0.0 leave it empty.
-	Version       string `protobuf:"bytes,10,opt,name=version,proto3" json:"version,omitempty"`
+	Version string `protobuf:"bytes,10,opt,name=version,proto3" json:"version,omitempty"`
+	// In place of awaits_replay: a replay is due only because of a forced promotion, so gates stay open.
+	AwaitsReplayAfterPromotion bool `protobuf:"varint,11,opt,name=awaits_replay_after_promotion,json=awaitsReplayAfterPromotion,proto3" json:"awaits_replay_after_promotion,omitempty"`
+	// With either of the two: the time at which that replay has to begin, if it is known.
+	LostSince     *timestamppb.Timestamp `protobuf:"bytes,12,opt,name=lost_since,json=lostSince,proto3" json:"lost_since,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3859,6 +3864,20 @@ func (x *StreamChangesResponse) GetVersion() string {
 	return ""
 }
 
+func (x *StreamChangesResponse) GetAwaitsReplayAfterPromotion() bool {
+	if x != nil {
+		return x.AwaitsReplayAfterPromotion
+	}
+	return false
+}
+
+func (x *StreamChangesResponse) GetLostSince() *timestamppb.Timestamp {
+	if x != nil {
+		return x.LostSince
+	}
+	return nil
+}
+
 // Asks a standby to become the leader.
 type PromoteStandbyRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -3866,8 +3885,8 @@ type PromoteStandbyRequest struct {
 	Purpose string `protobuf:"bytes,1,opt,name=purpose,proto3" json:"purpose,omitempty"`
 	// Names this write, up to 64 bytes. Without it, a repeated call writes again.
 	RequestId string `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	// Also promotes a standby that is stale, pruned or diverged, or a daemon whose store went back.
-	// The changes that it lacks are lost.
+	// Also promotes a standby without a handover, or a daemon whose store went back. The changes that
+	// it lacks are lost, so a replay is then due.
 	Force         bool `protobuf:"varint,3,opt,name=force,proto3" json:"force,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3934,11 +3953,15 @@ type PromoteStandbyResponse struct {
 	InStepAt *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=in_step_at,json=inStepAt,proto3" json:"in_step_at,omitempty"`
 	// Changes that the leader had announced and that have not arrived. More may be missing.
 	MissingChanges uint64 `protobuf:"varint,3,opt,name=missing_changes,json=missingChanges,proto3" json:"missing_changes,omitempty"`
-	// Why force was needed: STANDBY_STALE, CHANGES_PRUNED, CHANGES_DIVERGED or STORE_WENT_BACK. Empty
-	// if it was not.
+	// Why force was needed: CHANGES_PRUNED, CHANGES_DIVERGED, STORE_WENT_BACK, or else STANDBY_BEHIND
+	// for a missing handover. Empty if it was not.
 	ForcedDespite string `protobuf:"bytes,4,opt,name=forced_despite,json=forcedDespite,proto3" json:"forced_despite,omitempty"`
 	// Which store had more when the two last differed, in words. Empty if they have agreed since.
 	History string `protobuf:"bytes,5,opt,name=history,proto3" json:"history,omitempty"`
+	// True if a replay is due. Imports fail with REPLAY_DUE until it is done.
+	AwaitsReplay bool `protobuf:"varint,6,opt,name=awaits_replay,json=awaitsReplay,proto3" json:"awaits_replay,omitempty"`
+	// With awaits_replay: erasures and enrolments since this time may be missing. Unset if it is not known.
+	LostSince *timestamppb.Timestamp `protobuf:"bytes,7,opt,name=lost_since,json=lostSince,proto3" json:"lost_since,omitempty"`
 	// The entry that this call left in the audit log.
 	Receipt       *Receipt `protobuf:"bytes,15,opt,name=receipt,proto3" json:"receipt,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -4008,6 +4031,20 @@ func (x *PromoteStandbyResponse) GetHistory() string {
 		return x.History
 	}
 	return ""
+}
+
+func (x *PromoteStandbyResponse) GetAwaitsReplay() bool {
+	if x != nil {
+		return x.AwaitsReplay
+	}
+	return false
+}
+
+func (x *PromoteStandbyResponse) GetLostSince() *timestamppb.Timestamp {
+	if x != nil {
+		return x.LostSince
+	}
+	return nil
 }
 
 func (x *PromoteStandbyResponse) GetReceipt() *Receipt {
@@ -7697,7 +7734,7 @@ const file_biomatch_v1_admin_service_proto_rawDesc = "" +
 	"leadsSince\x122\n" +
 	"\ahistory\x18\x05 \x01(\v2\x18.biomatch.v1.PeerHistoryR\ahistory\x122\n" +
 	"\acompare\x18\x06 \x01(\v2\x18.biomatch.v1.ChangePlaceR\acompare\x123\n" +
-	"\asent_at\x18\a \x01(\v2\x1a.google.protobuf.TimestampR\x06sentAt\"\xef\x02\n" +
+	"\asent_at\x18\a \x01(\v2\x1a.google.protobuf.TimestampR\x06sentAt\"\xed\x03\n" +
 	"\x15StreamChangesResponse\x12-\n" +
 	"\achanges\x18\x01 \x03(\v2\x13.biomatch.v1.ChangeR\achanges\x12,\n" +
 	"\x04head\x18\x02 \x01(\v2\x18.biomatch.v1.ChangePlaceR\x04head\x12\x14\n" +
@@ -7708,19 +7745,25 @@ const file_biomatch_v1_admin_service_proto_rawDesc = "" +
 	"\asent_at\x18\b \x01(\v2\x1a.google.protobuf.TimestampR\x06sentAt\x12#\n" +
 	"\rawaits_replay\x18\t \x01(\bR\fawaitsReplay\x12\x18\n" +
 	"\aversion\x18\n" +
-	" \x01(\tR\aversion\"f\n" +
+	" \x01(\tR\aversion\x12A\n" +
+	"\x1dawaits_replay_after_promotion\x18\v \x01(\bR\x1aawaitsReplayAfterPromotion\x129\n" +
+	"\n" +
+	"lost_since\x18\f \x01(\v2\x1a.google.protobuf.TimestampR\tlostSince\"f\n" +
 	"\x15PromoteStandbyRequest\x12\x18\n" +
 	"\apurpose\x18\x01 \x01(\tR\apurpose\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x14\n" +
-	"\x05force\x18\x03 \x01(\bR\x05force\"\x9a\x02\n" +
+	"\x05force\x18\x03 \x01(\bR\x05force\"\xfa\x02\n" +
 	"\x16PromoteStandbyResponse\x12,\n" +
 	"\x04head\x18\x01 \x01(\v2\x18.biomatch.v1.ChangePlaceR\x04head\x128\n" +
 	"\n" +
 	"in_step_at\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\binStepAt\x12'\n" +
 	"\x0fmissing_changes\x18\x03 \x01(\x04R\x0emissingChanges\x12%\n" +
 	"\x0eforced_despite\x18\x04 \x01(\tR\rforcedDespite\x12\x18\n" +
-	"\ahistory\x18\x05 \x01(\tR\ahistory\x12.\n" +
+	"\ahistory\x18\x05 \x01(\tR\ahistory\x12#\n" +
+	"\rawaits_replay\x18\x06 \x01(\bR\fawaitsReplay\x129\n" +
+	"\n" +
+	"lost_since\x18\a \x01(\v2\x1a.google.protobuf.TimestampR\tlostSince\x12.\n" +
 	"\areceipt\x18\x0f \x01(\v2\x14.biomatch.v1.ReceiptR\areceipt\"E\n" +
 	"\x13ExtendOutageRequest\x12\x18\n" +
 	"\apurpose\x18\x01 \x01(\tR\apurpose\x12\x14\n" +
@@ -8256,136 +8299,138 @@ var file_biomatch_v1_admin_service_proto_depIdxs = []int32{
 	95,  // 57: biomatch.v1.StreamChangesResponse.leads_since:type_name -> google.protobuf.Timestamp
 	47,  // 58: biomatch.v1.StreamChangesResponse.history:type_name -> biomatch.v1.PeerHistory
 	95,  // 59: biomatch.v1.StreamChangesResponse.sent_at:type_name -> google.protobuf.Timestamp
-	45,  // 60: biomatch.v1.PromoteStandbyResponse.head:type_name -> biomatch.v1.ChangePlace
-	95,  // 61: biomatch.v1.PromoteStandbyResponse.in_step_at:type_name -> google.protobuf.Timestamp
-	96,  // 62: biomatch.v1.PromoteStandbyResponse.receipt:type_name -> biomatch.v1.Receipt
-	95,  // 63: biomatch.v1.ExtendOutageResponse.cut_off_since:type_name -> google.protobuf.Timestamp
-	95,  // 64: biomatch.v1.ExtendOutageResponse.answers_until:type_name -> google.protobuf.Timestamp
-	96,  // 65: biomatch.v1.ExtendOutageResponse.receipt:type_name -> biomatch.v1.Receipt
-	95,  // 66: biomatch.v1.ListDoubtfulPassesRequest.since:type_name -> google.protobuf.Timestamp
-	95,  // 67: biomatch.v1.DoubtfulPass.time:type_name -> google.protobuf.Timestamp
-	3,   // 68: biomatch.v1.DoubtfulPass.doubt:type_name -> biomatch.v1.PassDoubt
-	55,  // 69: biomatch.v1.ListDoubtfulPassesResponse.passes:type_name -> biomatch.v1.DoubtfulPass
-	98,  // 70: biomatch.v1.ListDoubtfulPassesResponse.coverage:type_name -> biomatch.v1.Coverage
-	96,  // 71: biomatch.v1.ListDoubtfulPassesResponse.receipt:type_name -> biomatch.v1.Receipt
-	95,  // 72: biomatch.v1.ApproveSubjectExportResponse.expires_at:type_name -> google.protobuf.Timestamp
-	96,  // 73: biomatch.v1.ApproveSubjectExportResponse.receipt:type_name -> biomatch.v1.Receipt
-	95,  // 74: biomatch.v1.ExportSubjectResponse.entries_moved_before:type_name -> google.protobuf.Timestamp
-	98,  // 75: biomatch.v1.ExportSubjectResponse.coverage:type_name -> biomatch.v1.Coverage
-	96,  // 76: biomatch.v1.ExportSubjectResponse.receipt:type_name -> biomatch.v1.Receipt
-	95,  // 77: biomatch.v1.SubjectExport.made_at:type_name -> google.protobuf.Timestamp
-	99,  // 78: biomatch.v1.SubjectExport.encounters:type_name -> biomatch.v1.Encounter
-	62,  // 79: biomatch.v1.SubjectExport.images:type_name -> biomatch.v1.KeptImage
-	100, // 80: biomatch.v1.SubjectExport.cases:type_name -> biomatch.v1.Case
-	101, // 81: biomatch.v1.SubjectExport.expected:type_name -> biomatch.v1.ExpectedList
-	102, // 82: biomatch.v1.SubjectExport.look_alikes:type_name -> biomatch.v1.LookAlikes
-	103, // 83: biomatch.v1.SubjectExport.renewal:type_name -> biomatch.v1.Renewal
-	95,  // 84: biomatch.v1.SubjectExport.entries_moved_before:type_name -> google.protobuf.Timestamp
-	104, // 85: biomatch.v1.SubjectExport.referrals:type_name -> biomatch.v1.StandingReferral
-	105, // 86: biomatch.v1.SubjectExport.linked_ids:type_name -> biomatch.v1.LinkedIds
-	98,  // 87: biomatch.v1.SubjectExport.coverage:type_name -> biomatch.v1.Coverage
-	96,  // 88: biomatch.v1.PlaceLegalHoldResponse.receipt:type_name -> biomatch.v1.Receipt
-	96,  // 89: biomatch.v1.ReleaseLegalHoldResponse.receipt:type_name -> biomatch.v1.Receipt
-	69,  // 90: biomatch.v1.ListLegalHoldsResponse.holds:type_name -> biomatch.v1.LegalHold
-	96,  // 91: biomatch.v1.ListLegalHoldsResponse.receipt:type_name -> biomatch.v1.Receipt
-	95,  // 92: biomatch.v1.LegalHold.placed_at:type_name -> google.protobuf.Timestamp
-	74,  // 93: biomatch.v1.ReloadResponse.parts:type_name -> biomatch.v1.ReloadedPart
-	96,  // 94: biomatch.v1.ReloadResponse.receipt:type_name -> biomatch.v1.Receipt
-	74,  // 95: biomatch.v1.PreviewReloadResponse.parts:type_name -> biomatch.v1.ReloadedPart
-	95,  // 96: biomatch.v1.QueryAuditRequest.from:type_name -> google.protobuf.Timestamp
-	95,  // 97: biomatch.v1.QueryAuditRequest.before:type_name -> google.protobuf.Timestamp
-	98,  // 98: biomatch.v1.QueryAuditResponse.coverage:type_name -> biomatch.v1.Coverage
-	95,  // 99: biomatch.v1.QueryAuditResponse.entries_moved_before:type_name -> google.protobuf.Timestamp
-	96,  // 100: biomatch.v1.QueryAuditResponse.receipt:type_name -> biomatch.v1.Receipt
-	96,  // 101: biomatch.v1.RunRetentionResponse.receipt:type_name -> biomatch.v1.Receipt
-	96,  // 102: biomatch.v1.BackupResponse.receipt:type_name -> biomatch.v1.Receipt
-	95,  // 103: biomatch.v1.GalleryCalibration.valid_until:type_name -> google.protobuf.Timestamp
-	81,  // 104: biomatch.v1.KeepCalibrationResponse.calibration:type_name -> biomatch.v1.GalleryCalibration
-	96,  // 105: biomatch.v1.KeepCalibrationResponse.receipt:type_name -> biomatch.v1.Receipt
-	95,  // 106: biomatch.v1.CameraFinding.found_at:type_name -> google.protobuf.Timestamp
-	85,  // 107: biomatch.v1.GetErrorRatesResponse.counts:type_name -> biomatch.v1.ErrorCounts
-	85,  // 108: biomatch.v1.GetErrorRatesResponse.by_reference_age:type_name -> biomatch.v1.ErrorCounts
-	86,  // 109: biomatch.v1.GetErrorRatesResponse.cameras:type_name -> biomatch.v1.CameraFinding
-	87,  // 110: biomatch.v1.GetErrorRatesResponse.travellers:type_name -> biomatch.v1.TravellerCount
-	98,  // 111: biomatch.v1.GetErrorRatesResponse.coverage:type_name -> biomatch.v1.Coverage
-	96,  // 112: biomatch.v1.GetErrorRatesResponse.receipt:type_name -> biomatch.v1.Receipt
-	96,  // 113: biomatch.v1.RetireNodeResponse.head:type_name -> biomatch.v1.Receipt
-	96,  // 114: biomatch.v1.RetireNodeResponse.receipt:type_name -> biomatch.v1.Receipt
-	96,  // 115: biomatch.v1.SuspendPruningResponse.receipt:type_name -> biomatch.v1.Receipt
-	96,  // 116: biomatch.v1.ResumePruningResponse.receipt:type_name -> biomatch.v1.Receipt
-	8,   // 117: biomatch.v1.AdminService.CreateGallery:input_type -> biomatch.v1.CreateGalleryRequest
-	10,  // 118: biomatch.v1.AdminService.ListGalleries:input_type -> biomatch.v1.ListGalleriesRequest
-	12,  // 119: biomatch.v1.AdminService.GetGallery:input_type -> biomatch.v1.GetGalleryRequest
-	16,  // 120: biomatch.v1.AdminService.DeleteGallery:input_type -> biomatch.v1.DeleteGalleryRequest
-	6,   // 121: biomatch.v1.AdminService.SetIdRule:input_type -> biomatch.v1.SetIdRuleRequest
-	18,  // 122: biomatch.v1.AdminService.RotateGallery:input_type -> biomatch.v1.RotateGalleryRequest
-	82,  // 123: biomatch.v1.AdminService.KeepCalibration:input_type -> biomatch.v1.KeepCalibrationRequest
-	20,  // 124: biomatch.v1.AdminService.StageModel:input_type -> biomatch.v1.StageModelRequest
-	22,  // 125: biomatch.v1.AdminService.GetModels:input_type -> biomatch.v1.GetModelsRequest
-	29,  // 126: biomatch.v1.AdminService.CutOverModel:input_type -> biomatch.v1.CutOverModelRequest
-	31,  // 127: biomatch.v1.AdminService.RollBackModel:input_type -> biomatch.v1.RollBackModelRequest
-	34,  // 128: biomatch.v1.AdminService.DropModel:input_type -> biomatch.v1.DropModelRequest
-	57,  // 129: biomatch.v1.AdminService.ApproveSubjectExport:input_type -> biomatch.v1.ApproveSubjectExportRequest
-	59,  // 130: biomatch.v1.AdminService.ExportSubject:input_type -> biomatch.v1.ExportSubjectRequest
-	63,  // 131: biomatch.v1.AdminService.PlaceLegalHold:input_type -> biomatch.v1.PlaceLegalHoldRequest
-	65,  // 132: biomatch.v1.AdminService.ReleaseLegalHold:input_type -> biomatch.v1.ReleaseLegalHoldRequest
-	67,  // 133: biomatch.v1.AdminService.ListLegalHolds:input_type -> biomatch.v1.ListLegalHoldsRequest
-	77,  // 134: biomatch.v1.AdminService.RunRetention:input_type -> biomatch.v1.RunRetentionRequest
-	36,  // 135: biomatch.v1.AdminService.CreateAuditCheckpoint:input_type -> biomatch.v1.CreateAuditCheckpointRequest
-	38,  // 136: biomatch.v1.AdminService.ExportAudit:input_type -> biomatch.v1.ExportAuditRequest
-	75,  // 137: biomatch.v1.AdminService.QueryAudit:input_type -> biomatch.v1.QueryAuditRequest
-	41,  // 138: biomatch.v1.AdminService.FollowAudit:input_type -> biomatch.v1.FollowAuditRequest
-	43,  // 139: biomatch.v1.AdminService.PruneAudit:input_type -> biomatch.v1.PruneAuditRequest
-	91,  // 140: biomatch.v1.AdminService.SuspendPruning:input_type -> biomatch.v1.SuspendPruningRequest
-	93,  // 141: biomatch.v1.AdminService.ResumePruning:input_type -> biomatch.v1.ResumePruningRequest
-	89,  // 142: biomatch.v1.AdminService.RetireNode:input_type -> biomatch.v1.RetireNodeRequest
-	84,  // 143: biomatch.v1.AdminService.GetErrorRates:input_type -> biomatch.v1.GetErrorRatesRequest
-	79,  // 144: biomatch.v1.AdminService.Backup:input_type -> biomatch.v1.BackupRequest
-	70,  // 145: biomatch.v1.AdminService.Reload:input_type -> biomatch.v1.ReloadRequest
-	72,  // 146: biomatch.v1.AdminService.PreviewReload:input_type -> biomatch.v1.PreviewReloadRequest
-	48,  // 147: biomatch.v1.AdminService.StreamChanges:input_type -> biomatch.v1.StreamChangesRequest
-	50,  // 148: biomatch.v1.AdminService.PromoteStandby:input_type -> biomatch.v1.PromoteStandbyRequest
-	52,  // 149: biomatch.v1.AdminService.ExtendOutage:input_type -> biomatch.v1.ExtendOutageRequest
-	54,  // 150: biomatch.v1.AdminService.ListDoubtfulPasses:input_type -> biomatch.v1.ListDoubtfulPassesRequest
-	9,   // 151: biomatch.v1.AdminService.CreateGallery:output_type -> biomatch.v1.CreateGalleryResponse
-	11,  // 152: biomatch.v1.AdminService.ListGalleries:output_type -> biomatch.v1.ListGalleriesResponse
-	13,  // 153: biomatch.v1.AdminService.GetGallery:output_type -> biomatch.v1.GetGalleryResponse
-	17,  // 154: biomatch.v1.AdminService.DeleteGallery:output_type -> biomatch.v1.DeleteGalleryResponse
-	7,   // 155: biomatch.v1.AdminService.SetIdRule:output_type -> biomatch.v1.SetIdRuleResponse
-	19,  // 156: biomatch.v1.AdminService.RotateGallery:output_type -> biomatch.v1.RotateGalleryResponse
-	83,  // 157: biomatch.v1.AdminService.KeepCalibration:output_type -> biomatch.v1.KeepCalibrationResponse
-	21,  // 158: biomatch.v1.AdminService.StageModel:output_type -> biomatch.v1.StageModelResponse
-	33,  // 159: biomatch.v1.AdminService.GetModels:output_type -> biomatch.v1.GetModelsResponse
-	30,  // 160: biomatch.v1.AdminService.CutOverModel:output_type -> biomatch.v1.CutOverModelResponse
-	32,  // 161: biomatch.v1.AdminService.RollBackModel:output_type -> biomatch.v1.RollBackModelResponse
-	35,  // 162: biomatch.v1.AdminService.DropModel:output_type -> biomatch.v1.DropModelResponse
-	58,  // 163: biomatch.v1.AdminService.ApproveSubjectExport:output_type -> biomatch.v1.ApproveSubjectExportResponse
-	60,  // 164: biomatch.v1.AdminService.ExportSubject:output_type -> biomatch.v1.ExportSubjectResponse
-	64,  // 165: biomatch.v1.AdminService.PlaceLegalHold:output_type -> biomatch.v1.PlaceLegalHoldResponse
-	66,  // 166: biomatch.v1.AdminService.ReleaseLegalHold:output_type -> biomatch.v1.ReleaseLegalHoldResponse
-	68,  // 167: biomatch.v1.AdminService.ListLegalHolds:output_type -> biomatch.v1.ListLegalHoldsResponse
-	78,  // 168: biomatch.v1.AdminService.RunRetention:output_type -> biomatch.v1.RunRetentionResponse
-	37,  // 169: biomatch.v1.AdminService.CreateAuditCheckpoint:output_type -> biomatch.v1.CreateAuditCheckpointResponse
-	40,  // 170: biomatch.v1.AdminService.ExportAudit:output_type -> biomatch.v1.ExportAuditResponse
-	76,  // 171: biomatch.v1.AdminService.QueryAudit:output_type -> biomatch.v1.QueryAuditResponse
-	42,  // 172: biomatch.v1.AdminService.FollowAudit:output_type -> biomatch.v1.FollowAuditResponse
-	44,  // 173: biomatch.v1.AdminService.PruneAudit:output_type -> biomatch.v1.PruneAuditResponse
-	92,  // 174: biomatch.v1.AdminService.SuspendPruning:output_type -> biomatch.v1.SuspendPruningResponse
-	94,  // 175: biomatch.v1.AdminService.ResumePruning:output_type -> biomatch.v1.ResumePruningResponse
-	90,  // 176: biomatch.v1.AdminService.RetireNode:output_type -> biomatch.v1.RetireNodeResponse
-	88,  // 177: biomatch.v1.AdminService.GetErrorRates:output_type -> biomatch.v1.GetErrorRatesResponse
-	80,  // 178: biomatch.v1.AdminService.Backup:output_type -> biomatch.v1.BackupResponse
-	71,  // 179: biomatch.v1.AdminService.Reload:output_type -> biomatch.v1.ReloadResponse
-	73,  // 180: biomatch.v1.AdminService.PreviewReload:output_type -> biomatch.v1.PreviewReloadResponse
-	49,  // 181: biomatch.v1.AdminService.StreamChanges:output_type -> biomatch.v1.StreamChangesResponse
-	51,  // 182: biomatch.v1.AdminService.PromoteStandby:output_type -> biomatch.v1.PromoteStandbyResponse
-	53,  // 183: biomatch.v1.AdminService.ExtendOutage:output_type -> biomatch.v1.ExtendOutageResponse
-	56,  // 184: biomatch.v1.AdminService.ListDoubtfulPasses:output_type -> biomatch.v1.ListDoubtfulPassesResponse
-	151, // [151:185] is the sub-list for method output_type
-	117, // [117:151] is the sub-list for method input_type
-	117, // [117:117] is the sub-list for extension type_name
-	117, // [117:117] is the sub-list for extension extendee
-	0,   // [0:117] is the sub-list for field type_name
+	95,  // 60: biomatch.v1.StreamChangesResponse.lost_since:type_name -> google.protobuf.Timestamp
+	45,  // 61: biomatch.v1.PromoteStandbyResponse.head:type_name -> biomatch.v1.ChangePlace
+	95,  // 62: biomatch.v1.PromoteStandbyResponse.in_step_at:type_name -> google.protobuf.Timestamp
+	95,  // 63: biomatch.v1.PromoteStandbyResponse.lost_since:type_name -> google.protobuf.Timestamp
+	96,  // 64: biomatch.v1.PromoteStandbyResponse.receipt:type_name -> biomatch.v1.Receipt
+	95,  // 65: biomatch.v1.ExtendOutageResponse.cut_off_since:type_name -> google.protobuf.Timestamp
+	95,  // 66: biomatch.v1.ExtendOutageResponse.answers_until:type_name -> google.protobuf.Timestamp
+	96,  // 67: biomatch.v1.ExtendOutageResponse.receipt:type_name -> biomatch.v1.Receipt
+	95,  // 68: biomatch.v1.ListDoubtfulPassesRequest.since:type_name -> google.protobuf.Timestamp
+	95,  // 69: biomatch.v1.DoubtfulPass.time:type_name -> google.protobuf.Timestamp
+	3,   // 70: biomatch.v1.DoubtfulPass.doubt:type_name -> biomatch.v1.PassDoubt
+	55,  // 71: biomatch.v1.ListDoubtfulPassesResponse.passes:type_name -> biomatch.v1.DoubtfulPass
+	98,  // 72: biomatch.v1.ListDoubtfulPassesResponse.coverage:type_name -> biomatch.v1.Coverage
+	96,  // 73: biomatch.v1.ListDoubtfulPassesResponse.receipt:type_name -> biomatch.v1.Receipt
+	95,  // 74: biomatch.v1.ApproveSubjectExportResponse.expires_at:type_name -> google.protobuf.Timestamp
+	96,  // 75: biomatch.v1.ApproveSubjectExportResponse.receipt:type_name -> biomatch.v1.Receipt
+	95,  // 76: biomatch.v1.ExportSubjectResponse.entries_moved_before:type_name -> google.protobuf.Timestamp
+	98,  // 77: biomatch.v1.ExportSubjectResponse.coverage:type_name -> biomatch.v1.Coverage
+	96,  // 78: biomatch.v1.ExportSubjectResponse.receipt:type_name -> biomatch.v1.Receipt
+	95,  // 79: biomatch.v1.SubjectExport.made_at:type_name -> google.protobuf.Timestamp
+	99,  // 80: biomatch.v1.SubjectExport.encounters:type_name -> biomatch.v1.Encounter
+	62,  // 81: biomatch.v1.SubjectExport.images:type_name -> biomatch.v1.KeptImage
+	100, // 82: biomatch.v1.SubjectExport.cases:type_name -> biomatch.v1.Case
+	101, // 83: biomatch.v1.SubjectExport.expected:type_name -> biomatch.v1.ExpectedList
+	102, // 84: biomatch.v1.SubjectExport.look_alikes:type_name -> biomatch.v1.LookAlikes
+	103, // 85: biomatch.v1.SubjectExport.renewal:type_name -> biomatch.v1.Renewal
+	95,  // 86: biomatch.v1.SubjectExport.entries_moved_before:type_name -> google.protobuf.Timestamp
+	104, // 87: biomatch.v1.SubjectExport.referrals:type_name -> biomatch.v1.StandingReferral
+	105, // 88: biomatch.v1.SubjectExport.linked_ids:type_name -> biomatch.v1.LinkedIds
+	98,  // 89: biomatch.v1.SubjectExport.coverage:type_name -> biomatch.v1.Coverage
+	96,  // 90: biomatch.v1.PlaceLegalHoldResponse.receipt:type_name -> biomatch.v1.Receipt
+	96,  // 91: biomatch.v1.ReleaseLegalHoldResponse.receipt:type_name -> biomatch.v1.Receipt
+	69,  // 92: biomatch.v1.ListLegalHoldsResponse.holds:type_name -> biomatch.v1.LegalHold
+	96,  // 93: biomatch.v1.ListLegalHoldsResponse.receipt:type_name -> biomatch.v1.Receipt
+	95,  // 94: biomatch.v1.LegalHold.placed_at:type_name -> google.protobuf.Timestamp
+	74,  // 95: biomatch.v1.ReloadResponse.parts:type_name -> biomatch.v1.ReloadedPart
+	96,  // 96: biomatch.v1.ReloadResponse.receipt:type_name -> biomatch.v1.Receipt
+	74,  // 97: biomatch.v1.PreviewReloadResponse.parts:type_name -> biomatch.v1.ReloadedPart
+	95,  // 98: biomatch.v1.QueryAuditRequest.from:type_name -> google.protobuf.Timestamp
+	95,  // 99: biomatch.v1.QueryAuditRequest.before:type_name -> google.protobuf.Timestamp
+	98,  // 100: biomatch.v1.QueryAuditResponse.coverage:type_name -> biomatch.v1.Coverage
+	95,  // 101: biomatch.v1.QueryAuditResponse.entries_moved_before:type_name -> google.protobuf.Timestamp
+	96,  // 102: biomatch.v1.QueryAuditResponse.receipt:type_name -> biomatch.v1.Receipt
+	96,  // 103: biomatch.v1.RunRetentionResponse.receipt:type_name -> biomatch.v1.Receipt
+	96,  // 104: biomatch.v1.BackupResponse.receipt:type_name -> biomatch.v1.Receipt
+	95,  // 105: biomatch.v1.GalleryCalibration.valid_until:type_name -> google.protobuf.Timestamp
+	81,  // 106: biomatch.v1.KeepCalibrationResponse.calibration:type_name -> biomatch.v1.GalleryCalibration
+	96,  // 107: biomatch.v1.KeepCalibrationResponse.receipt:type_name -> biomatch.v1.Receipt
+	95,  // 108: biomatch.v1.CameraFinding.found_at:type_name -> google.protobuf.Timestamp
+	85,  // 109: biomatch.v1.GetErrorRatesResponse.counts:type_name -> biomatch.v1.ErrorCounts
+	85,  // 110: biomatch.v1.GetErrorRatesResponse.by_reference_age:type_name -> biomatch.v1.ErrorCounts
+	86,  // 111: biomatch.v1.GetErrorRatesResponse.cameras:type_name -> biomatch.v1.CameraFinding
+	87,  // 112: biomatch.v1.GetErrorRatesResponse.travellers:type_name -> biomatch.v1.TravellerCount
+	98,  // 113: biomatch.v1.GetErrorRatesResponse.coverage:type_name -> biomatch.v1.Coverage
+	96,  // 114: biomatch.v1.GetErrorRatesResponse.receipt:type_name -> biomatch.v1.Receipt
+	96,  // 115: biomatch.v1.RetireNodeResponse.head:type_name -> biomatch.v1.Receipt
+	96,  // 116: biomatch.v1.RetireNodeResponse.receipt:type_name -> biomatch.v1.Receipt
+	96,  // 117: biomatch.v1.SuspendPruningResponse.receipt:type_name -> biomatch.v1.Receipt
+	96,  // 118: biomatch.v1.ResumePruningResponse.receipt:type_name -> biomatch.v1.Receipt
+	8,   // 119: biomatch.v1.AdminService.CreateGallery:input_type -> biomatch.v1.CreateGalleryRequest
+	10,  // 120: biomatch.v1.AdminService.ListGalleries:input_type -> biomatch.v1.ListGalleriesRequest
+	12,  // 121: biomatch.v1.AdminService.GetGallery:input_type -> biomatch.v1.GetGalleryRequest
+	16,  // 122: biomatch.v1.AdminService.DeleteGallery:input_type -> biomatch.v1.DeleteGalleryRequest
+	6,   // 123: biomatch.v1.AdminService.SetIdRule:input_type -> biomatch.v1.SetIdRuleRequest
+	18,  // 124: biomatch.v1.AdminService.RotateGallery:input_type -> biomatch.v1.RotateGalleryRequest
+	82,  // 125: biomatch.v1.AdminService.KeepCalibration:input_type -> biomatch.v1.KeepCalibrationRequest
+	20,  // 126: biomatch.v1.AdminService.StageModel:input_type -> biomatch.v1.StageModelRequest
+	22,  // 127: biomatch.v1.AdminService.GetModels:input_type -> biomatch.v1.GetModelsRequest
+	29,  // 128: biomatch.v1.AdminService.CutOverModel:input_type -> biomatch.v1.CutOverModelRequest
+	31,  // 129: biomatch.v1.AdminService.RollBackModel:input_type -> biomatch.v1.RollBackModelRequest
+	34,  // 130: biomatch.v1.AdminService.DropModel:input_type -> biomatch.v1.DropModelRequest
+	57,  // 131: biomatch.v1.AdminService.ApproveSubjectExport:input_type -> biomatch.v1.ApproveSubjectExportRequest
+	59,  // 132: biomatch.v1.AdminService.ExportSubject:input_type -> biomatch.v1.ExportSubjectRequest
+	63,  // 133: biomatch.v1.AdminService.PlaceLegalHold:input_type -> biomatch.v1.PlaceLegalHoldRequest
+	65,  // 134: biomatch.v1.AdminService.ReleaseLegalHold:input_type -> biomatch.v1.ReleaseLegalHoldRequest
+	67,  // 135: biomatch.v1.AdminService.ListLegalHolds:input_type -> biomatch.v1.ListLegalHoldsRequest
+	77,  // 136: biomatch.v1.AdminService.RunRetention:input_type -> biomatch.v1.RunRetentionRequest
+	36,  // 137: biomatch.v1.AdminService.CreateAuditCheckpoint:input_type -> biomatch.v1.CreateAuditCheckpointRequest
+	38,  // 138: biomatch.v1.AdminService.ExportAudit:input_type -> biomatch.v1.ExportAuditRequest
+	75,  // 139: biomatch.v1.AdminService.QueryAudit:input_type -> biomatch.v1.QueryAuditRequest
+	41,  // 140: biomatch.v1.AdminService.FollowAudit:input_type -> biomatch.v1.FollowAuditRequest
+	43,  // 141: biomatch.v1.AdminService.PruneAudit:input_type -> biomatch.v1.PruneAuditRequest
+	91,  // 142: biomatch.v1.AdminService.SuspendPruning:input_type -> biomatch.v1.SuspendPruningRequest
+	93,  // 143: biomatch.v1.AdminService.ResumePruning:input_type -> biomatch.v1.ResumePruningRequest
+	89,  // 144: biomatch.v1.AdminService.RetireNode:input_type -> biomatch.v1.RetireNodeRequest
+	84,  // 145: biomatch.v1.AdminService.GetErrorRates:input_type -> biomatch.v1.GetErrorRatesRequest
+	79,  // 146: biomatch.v1.AdminService.Backup:input_type -> biomatch.v1.BackupRequest
+	70,  // 147: biomatch.v1.AdminService.Reload:input_type -> biomatch.v1.ReloadRequest
+	72,  // 148: biomatch.v1.AdminService.PreviewReload:input_type -> biomatch.v1.PreviewReloadRequest
+	48,  // 149: biomatch.v1.AdminService.StreamChanges:input_type -> biomatch.v1.StreamChangesRequest
+	50,  // 150: biomatch.v1.AdminService.PromoteStandby:input_type -> biomatch.v1.PromoteStandbyRequest
+	52,  // 151: biomatch.v1.AdminService.ExtendOutage:input_type -> biomatch.v1.ExtendOutageRequest
+	54,  // 152: biomatch.v1.AdminService.ListDoubtfulPasses:input_type -> biomatch.v1.ListDoubtfulPassesRequest
+	9,   // 153: biomatch.v1.AdminService.CreateGallery:output_type -> biomatch.v1.CreateGalleryResponse
+	11,  // 154: biomatch.v1.AdminService.ListGalleries:output_type -> biomatch.v1.ListGalleriesResponse
+	13,  // 155: biomatch.v1.AdminService.GetGallery:output_type -> biomatch.v1.GetGalleryResponse
+	17,  // 156: biomatch.v1.AdminService.DeleteGallery:output_type -> biomatch.v1.DeleteGalleryResponse
+	7,   // 157: biomatch.v1.AdminService.SetIdRule:output_type -> biomatch.v1.SetIdRuleResponse
+	19,  // 158: biomatch.v1.AdminService.RotateGallery:output_type -> biomatch.v1.RotateGalleryResponse
+	83,  // 159: biomatch.v1.AdminService.KeepCalibration:output_type -> biomatch.v1.KeepCalibrationResponse
+	21,  // 160: biomatch.v1.AdminService.StageModel:output_type -> biomatch.v1.StageModelResponse
+	33,  // 161: biomatch.v1.AdminService.GetModels:output_type -> biomatch.v1.GetModelsResponse
+	30,  // 162: biomatch.v1.AdminService.CutOverModel:output_type -> biomatch.v1.CutOverModelResponse
+	32,  // 163: biomatch.v1.AdminService.RollBackModel:output_type -> biomatch.v1.RollBackModelResponse
+	35,  // 164: biomatch.v1.AdminService.DropModel:output_type -> biomatch.v1.DropModelResponse
+	58,  // 165: biomatch.v1.AdminService.ApproveSubjectExport:output_type -> biomatch.v1.ApproveSubjectExportResponse
+	60,  // 166: biomatch.v1.AdminService.ExportSubject:output_type -> biomatch.v1.ExportSubjectResponse
+	64,  // 167: biomatch.v1.AdminService.PlaceLegalHold:output_type -> biomatch.v1.PlaceLegalHoldResponse
+	66,  // 168: biomatch.v1.AdminService.ReleaseLegalHold:output_type -> biomatch.v1.ReleaseLegalHoldResponse
+	68,  // 169: biomatch.v1.AdminService.ListLegalHolds:output_type -> biomatch.v1.ListLegalHoldsResponse
+	78,  // 170: biomatch.v1.AdminService.RunRetention:output_type -> biomatch.v1.RunRetentionResponse
+	37,  // 171: biomatch.v1.AdminService.CreateAuditCheckpoint:output_type -> biomatch.v1.CreateAuditCheckpointResponse
+	40,  // 172: biomatch.v1.AdminService.ExportAudit:output_type -> biomatch.v1.ExportAuditResponse
+	76,  // 173: biomatch.v1.AdminService.QueryAudit:output_type -> biomatch.v1.QueryAuditResponse
+	42,  // 174: biomatch.v1.AdminService.FollowAudit:output_type -> biomatch.v1.FollowAuditResponse
+	44,  // 175: biomatch.v1.AdminService.PruneAudit:output_type -> biomatch.v1.PruneAuditResponse
+	92,  // 176: biomatch.v1.AdminService.SuspendPruning:output_type -> biomatch.v1.SuspendPruningResponse
+	94,  // 177: biomatch.v1.AdminService.ResumePruning:output_type -> biomatch.v1.ResumePruningResponse
+	90,  // 178: biomatch.v1.AdminService.RetireNode:output_type -> biomatch.v1.RetireNodeResponse
+	88,  // 179: biomatch.v1.AdminService.GetErrorRates:output_type -> biomatch.v1.GetErrorRatesResponse
+	80,  // 180: biomatch.v1.AdminService.Backup:output_type -> biomatch.v1.BackupResponse
+	71,  // 181: biomatch.v1.AdminService.Reload:output_type -> biomatch.v1.ReloadResponse
+	73,  // 182: biomatch.v1.AdminService.PreviewReload:output_type -> biomatch.v1.PreviewReloadResponse
+	49,  // 183: biomatch.v1.AdminService.StreamChanges:output_type -> biomatch.v1.StreamChangesResponse
+	51,  // 184: biomatch.v1.AdminService.PromoteStandby:output_type -> biomatch.v1.PromoteStandbyResponse
+	53,  // 185: biomatch.v1.AdminService.ExtendOutage:output_type -> biomatch.v1.ExtendOutageResponse
+	56,  // 186: biomatch.v1.AdminService.ListDoubtfulPasses:output_type -> biomatch.v1.ListDoubtfulPassesResponse
+	153, // [153:187] is the sub-list for method output_type
+	119, // [119:153] is the sub-list for method input_type
+	119, // [119:119] is the sub-list for extension type_name
+	119, // [119:119] is the sub-list for extension extendee
+	0,   // [0:119] is the sub-list for field type_name
 }
 
 func init() { file_biomatch_v1_admin_service_proto_init() }

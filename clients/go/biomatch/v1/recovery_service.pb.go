@@ -350,11 +350,13 @@ type ListRestoresResponse struct {
 	HasReceipts []byte `protobuf:"bytes,3,opt,name=has_receipts,json=hasReceipts,proto3" json:"has_receipts,omitempty"`
 	// Always true: RepeatErasures accepts the actions DEACTIVATE, ACTIVATE and PROTECT.
 	RepeatsProtections bool `protobuf:"varint,4,opt,name=repeats_protections,json=repeatsProtections,proto3" json:"repeats_protections,omitempty"`
-	// True if a restore may have brought erased people back. Calls that use stored faces then fail with
-	// REPLAY_DUE, unless only the record of this state is damaged.
+	// True if a restore, a copied store or a forced promotion may have brought erased people back. Calls
+	// that use stored faces then fail with REPLAY_DUE, unless only the record of this state is damaged.
 	AwaitsReplay bool `protobuf:"varint,5,opt,name=awaits_replay,json=awaitsReplay,proto3" json:"awaits_replay,omitempty"`
-	// With awaits_replay: the time of the last change that the restored backup had, if that is known.
+	// With awaits_replay: the time of the last change that the store had before the loss, if that is known.
 	LostSince *timestamppb.Timestamp `protobuf:"bytes,6,opt,name=lost_since,json=lostSince,proto3" json:"lost_since,omitempty"`
+	// With awaits_replay: the only cause is a forced promotion. Then only imports fail.
+	AfterPromotion bool `protobuf:"varint,9,opt,name=after_promotion,json=afterPromotion,proto3" json:"after_promotion,omitempty"`
 	// The entry that this call left in the audit log.
 	Receipt       *Receipt `protobuf:"bytes,15,opt,name=receipt,proto3" json:"receipt,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -431,6 +433,13 @@ func (x *ListRestoresResponse) GetLostSince() *timestamppb.Timestamp {
 		return x.LostSince
 	}
 	return nil
+}
+
+func (x *ListRestoresResponse) GetAfterPromotion() bool {
+	if x != nil {
+		return x.AfterPromotion
+	}
+	return false
 }
 
 func (x *ListRestoresResponse) GetReceipt() *Receipt {
@@ -1186,7 +1195,7 @@ const file_biomatch_v1_recovery_service_proto_rawDesc = "" +
 	"\x13ListRestoresRequest\x12\x18\n" +
 	"\apurpose\x18\x01 \x01(\tR\apurpose\x12\x14\n" +
 	"\x05first\x18\x02 \x01(\x04R\x05first\x120\n" +
-	"\breceipts\x18\x03 \x03(\v2\x14.biomatch.v1.ReceiptR\breceipts\"\xa8\x02\n" +
+	"\breceipts\x18\x03 \x03(\v2\x14.biomatch.v1.ReceiptR\breceipts\"\xd1\x02\n" +
 	"\x14ListRestoresResponse\x12\x18\n" +
 	"\aentries\x18\x01 \x03(\fR\aentries\x12\x12\n" +
 	"\x04next\x18\x02 \x01(\x04R\x04next\x12!\n" +
@@ -1194,7 +1203,8 @@ const file_biomatch_v1_recovery_service_proto_rawDesc = "" +
 	"\x13repeats_protections\x18\x04 \x01(\bR\x12repeatsProtections\x12#\n" +
 	"\rawaits_replay\x18\x05 \x01(\bR\fawaitsReplay\x129\n" +
 	"\n" +
-	"lost_since\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\tlostSince\x12.\n" +
+	"lost_since\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\tlostSince\x12'\n" +
+	"\x0fafter_promotion\x18\t \x01(\bR\x0eafterPromotion\x12.\n" +
 	"\areceipt\x18\x0f \x01(\v2\x14.biomatch.v1.ReceiptR\areceipt\"\x86\x01\n" +
 	"\x15FindPseudonymsRequest\x12\x18\n" +
 	"\apurpose\x18\x01 \x01(\tR\apurpose\x12\x18\n" +

@@ -1361,7 +1361,8 @@ class StreamChangesRequest(_protobuf.Message):
     @property
     def compare(self) -> ChangePlace:
         """Instead of first and after: only compares the log with one that ends here. The stream has one response,
-        without changes, and no role changes."""
+        without changes, and no role changes. It ends with SHUTTING_DOWN if the daemon is a leader that stops, and
+        this place is its last."""
     @property
     def sent_at(self) -> _protobuf.Timestamp:
         """The caller's time, unless it doubts its clock. A leader that doubts its own uses this one."""
@@ -1389,6 +1390,8 @@ class StreamChangesResponse(_protobuf.Message):
     SENT_AT_FIELD_NUMBER: _t.ClassVar[int]
     AWAITS_REPLAY_FIELD_NUMBER: _t.ClassVar[int]
     VERSION_FIELD_NUMBER: _t.ClassVar[int]
+    AWAITS_REPLAY_AFTER_PROMOTION_FIELD_NUMBER: _t.ClassVar[int]
+    LOST_SINCE_FIELD_NUMBER: _t.ClassVar[int]
     @property
     def changes(self) -> _protobuf.Messages[Change]:
         """In order and without a gap."""
@@ -1412,6 +1415,11 @@ class StreamChangesResponse(_protobuf.Message):
     """True if a restore may have brought erased people back into the sender's store, and so into the standby's."""
     version: str
     """In the answer to compare: the sender's version. Releases before 2.0.0 leave it empty."""
+    awaits_replay_after_promotion: bool
+    """In place of awaits_replay: a replay is due only because of a forced promotion, so gates stay open."""
+    @property
+    def lost_since(self) -> _protobuf.Timestamp:
+        """With either of the two: the time at which that replay has to begin, if it is known."""
     def __init__(
         self,
         *,
@@ -1423,9 +1431,11 @@ class StreamChangesResponse(_protobuf.Message):
         sent_at: _protobuf.Timestamp | _types.TimestampDict | None = ...,
         awaits_replay: bool | None = ...,
         version: str | None = ...,
+        awaits_replay_after_promotion: bool | None = ...,
+        lost_since: _protobuf.Timestamp | _types.TimestampDict | None = ...,
     ) -> None: ...
-    def HasField(self, field_name: _t.Literal["head", "leads_since", "history", "sent_at"]) -> bool: ...
-    def ClearField(self, field_name: _t.Literal["changes", "head", "tally", "leads_since", "history", "sent_at", "awaits_replay", "version"]) -> None: ...
+    def HasField(self, field_name: _t.Literal["head", "leads_since", "history", "sent_at", "lost_since"]) -> bool: ...
+    def ClearField(self, field_name: _t.Literal["changes", "head", "tally", "leads_since", "history", "sent_at", "awaits_replay", "version", "awaits_replay_after_promotion", "lost_since"]) -> None: ...
 
 class PromoteStandbyRequest(_protobuf.Message):
     """Asks a standby to become the leader."""
@@ -1437,8 +1447,8 @@ class PromoteStandbyRequest(_protobuf.Message):
     request_id: str
     """Names this write, up to 64 bytes. Without it, a repeated call writes again."""
     force: bool
-    """Also promotes a standby that is stale, pruned or diverged, or a daemon whose store went back. The changes
-    that it lacks are lost."""
+    """Also promotes a standby without a handover, or a daemon whose store went back. The changes that it lacks
+    are lost, so a replay is then due."""
     def __init__(
         self,
         *,
@@ -1456,6 +1466,8 @@ class PromoteStandbyResponse(_protobuf.Message):
     MISSING_CHANGES_FIELD_NUMBER: _t.ClassVar[int]
     FORCED_DESPITE_FIELD_NUMBER: _t.ClassVar[int]
     HISTORY_FIELD_NUMBER: _t.ClassVar[int]
+    AWAITS_REPLAY_FIELD_NUMBER: _t.ClassVar[int]
+    LOST_SINCE_FIELD_NUMBER: _t.ClassVar[int]
     RECEIPT_FIELD_NUMBER: _t.ClassVar[int]
     @property
     def head(self) -> ChangePlace:
@@ -1467,10 +1479,15 @@ class PromoteStandbyResponse(_protobuf.Message):
     missing_changes: int
     """Changes that the leader had announced and that have not arrived. More may be missing."""
     forced_despite: str
-    """Why force was needed: STANDBY_STALE, CHANGES_PRUNED, CHANGES_DIVERGED or STORE_WENT_BACK. Empty if it was
-    not."""
+    """Why force was needed: CHANGES_PRUNED, CHANGES_DIVERGED, STORE_WENT_BACK, or else STANDBY_BEHIND for a
+    missing handover. Empty if it was not."""
     history: str
     """Which store had more when the two last differed, in words. Empty if they have agreed since."""
+    awaits_replay: bool
+    """True if a replay is due. Imports fail with REPLAY_DUE until it is done."""
+    @property
+    def lost_since(self) -> _protobuf.Timestamp:
+        """With awaits_replay: erasures and enrolments since this time may be missing. Unset if it is not known."""
     @property
     def receipt(self) -> _common.Receipt:
         """The entry that this call left in the audit log."""
@@ -1482,10 +1499,12 @@ class PromoteStandbyResponse(_protobuf.Message):
         missing_changes: int | None = ...,
         forced_despite: str | None = ...,
         history: str | None = ...,
+        awaits_replay: bool | None = ...,
+        lost_since: _protobuf.Timestamp | _types.TimestampDict | None = ...,
         receipt: _common.Receipt | _types.ReceiptDict | None = ...,
     ) -> None: ...
-    def HasField(self, field_name: _t.Literal["head", "in_step_at", "receipt"]) -> bool: ...
-    def ClearField(self, field_name: _t.Literal["head", "in_step_at", "missing_changes", "forced_despite", "history", "receipt"]) -> None: ...
+    def HasField(self, field_name: _t.Literal["head", "in_step_at", "lost_since", "receipt"]) -> bool: ...
+    def ClearField(self, field_name: _t.Literal["head", "in_step_at", "missing_changes", "forced_despite", "history", "awaits_replay", "lost_since", "receipt"]) -> None: ...
 
 class ExtendOutageRequest(_protobuf.Message):
     """Asks a daemon that is cut off to answer for longer. A repeat changes nothing."""

@@ -121,6 +121,7 @@ class ListRestoresResponse(_protobuf.Message):
     REPEATS_PROTECTIONS_FIELD_NUMBER: _t.ClassVar[int]
     AWAITS_REPLAY_FIELD_NUMBER: _t.ClassVar[int]
     LOST_SINCE_FIELD_NUMBER: _t.ClassVar[int]
+    AFTER_PROMOTION_FIELD_NUMBER: _t.ClassVar[int]
     RECEIPT_FIELD_NUMBER: _t.ClassVar[int]
     @property
     def entries(self) -> _protobuf.Scalars[bytes]:
@@ -132,11 +133,13 @@ class ListRestoresResponse(_protobuf.Message):
     repeats_protections: bool
     """Always true: RepeatErasures accepts the actions DEACTIVATE, ACTIVATE and PROTECT."""
     awaits_replay: bool
-    """True if a restore may have brought erased people back. Calls that use stored faces then fail with
-    REPLAY_DUE, unless only the record of this state is damaged."""
+    """True if a restore, a copied store or a forced promotion may have brought erased people back. Calls that
+    use stored faces then fail with REPLAY_DUE, unless only the record of this state is damaged."""
     @property
     def lost_since(self) -> _protobuf.Timestamp:
-        """With awaits_replay: the time of the last change that the restored backup had, if that is known."""
+        """With awaits_replay: the time of the last change that the store had before the loss, if that is known."""
+    after_promotion: bool
+    """With awaits_replay: the only cause is a forced promotion. Then only imports fail."""
     @property
     def receipt(self) -> _common.Receipt:
         """The entry that this call left in the audit log."""
@@ -149,10 +152,11 @@ class ListRestoresResponse(_protobuf.Message):
         repeats_protections: bool | None = ...,
         awaits_replay: bool | None = ...,
         lost_since: _protobuf.Timestamp | _types.TimestampDict | None = ...,
+        after_promotion: bool | None = ...,
         receipt: _common.Receipt | _types.ReceiptDict | None = ...,
     ) -> None: ...
     def HasField(self, field_name: _t.Literal["lost_since", "receipt"]) -> bool: ...
-    def ClearField(self, field_name: _t.Literal["entries", "next", "has_receipts", "repeats_protections", "awaits_replay", "lost_since", "receipt"]) -> None: ...
+    def ClearField(self, field_name: _t.Literal["entries", "next", "has_receipts", "repeats_protections", "awaits_replay", "lost_since", "after_promotion", "receipt"]) -> None: ...
 
 class FindPseudonymsRequest(_protobuf.Message):
     """Asks for subjects by their pseudonyms in the audit log."""

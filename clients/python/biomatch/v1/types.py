@@ -2212,6 +2212,8 @@ StreamChangesResponseDict = _t.TypedDict("StreamChangesResponseDict", {
     "sent_at": "_protobuf.Timestamp | TimestampDict | None",
     "awaits_replay": "bool | None",
     "version": "str | None",
+    "awaits_replay_after_promotion": "bool | None",
+    "lost_since": "_protobuf.Timestamp | TimestampDict | None",
 }, total=False)
 
 PromoteStandbyRequestDict = _t.TypedDict("PromoteStandbyRequestDict", {
@@ -2226,6 +2228,8 @@ PromoteStandbyResponseDict = _t.TypedDict("PromoteStandbyResponseDict", {
     "missing_changes": "int | None",
     "forced_despite": "str | None",
     "history": "str | None",
+    "awaits_replay": "bool | None",
+    "lost_since": "_protobuf.Timestamp | TimestampDict | None",
     "receipt": "_common.Receipt | ReceiptDict | None",
 }, total=False)
 
@@ -3077,6 +3081,7 @@ ListRestoresResponseDict = _t.TypedDict("ListRestoresResponseDict", {
     "repeats_protections": "bool | None",
     "awaits_replay": "bool | None",
     "lost_since": "_protobuf.Timestamp | TimestampDict | None",
+    "after_promotion": "bool | None",
     "receipt": "_common.Receipt | ReceiptDict | None",
 }, total=False)
 

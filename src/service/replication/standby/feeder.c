@@ -1,12 +1,18 @@
 /*
  * One thread feeds all streams. Each holds one message at a time and gets the next once its client
  * has received that, so a slow standby costs no memory and keeps nobody waiting.
+ *
+ * A leader that stops ends its standby's stream with SHUTTING_DOWN after the last change. That end
+ * is the standby's proof of a handover. The leader cannot see it arrive. But a standby calls again
+ * after every stream, and first compares the logs, which shows the leader that nothing is missing.
  */
 #include "feeder.h"
 
+#include <poll.h>
 #include <stdlib.h>
 
 #include "base/clock.h"
+#include "base/log.h"
 #include "base/pulse.h"
 #include "base/steady.h"
 #include "pair.h"
@@ -23,6 +29,10 @@
 #define FEED_MEMORY (((size_t)1 << 20) + FEED_BYTES + CHANGES_BODY_MAX)
 /* After so long without a change a standby hears that there is none. */
 #define FEED_HEARTBEAT_NS (CLOCK_NS_PER_SEC / 2)
+/* How often a daemon that stops looks for the end of its calls, and for its standby. */
+#define FEED_GLANCE_MS 10
+/* After so long without a stream, it says in the log whom it waits for. */
+#define FEED_ABSENT_NS (2 * CLOCK_NS_PER_SEC)
 
 struct feed_stream {
 	struct service_call *call; /* NULL for a free place */
@@ -42,8 +52,11 @@ struct feeder {
 	struct feed_stream streams[FEED_STREAMS];
 	uint64_t head; /* the last change on disk */
 	bool draining, closing;
+	bool was_followed;   /* a standby has had a stream since the start */
+	bool is_final;       /* no further change can come */
+	bool is_handed_over; /* the standby has shown that it has the last one */
 
-	bool has_sent_all; /* under the service's lock */
+	bool refuses_calls; /* under the service's lock */
 };
 
 /* A change on its way into a message. */
@@ -98,11 +111,26 @@ static int feed_read(struct feeder *feeder, struct db_txn *txn, uint64_t next, u
 	return 0;
 }
 
+static void feed_describe_loss(const struct service *service, struct db_txn *txn,
+			       Google__Protobuf__Timestamp *since,
+			       Biomatch__V1__StreamChangesResponse *out)
+{
+	const struct audit_replay_due due = audit_replay_due(txn);
+
+	if (!awaited_replay(service, txn))
+		return;
+	out->awaits_replay_after_promotion = audit_awaits_after_promotion(due);
+	out->awaits_replay = !out->awaits_replay_after_promotion;
+	wire_set_time(since, due.since_ms);
+	out->lost_since = due.since_ms ? since : NULL;
+}
+
 /* Sends what comes next, or that there is nothing. */
 static int feed_send(struct feeder *feeder, const struct feed_stream *stream, uint64_t *n)
 {
 	Biomatch__V1__StreamChangesResponse out = BIOMATCH__V1__STREAM_CHANGES_RESPONSE__INIT;
 	Google__Protobuf__Timestamp since = GOOGLE__PROTOBUF__TIMESTAMP__INIT, sent = since;
+	Google__Protobuf__Timestamp lost = since;
 	const int64_t since_ms = pair_leads_since_ms(feeder->service->pair);
 	Biomatch__V1__ChangePlace place;
 	struct changes_place head;
@@ -118,7 +146,7 @@ static int feed_send(struct feeder *feeder, const struct feed_stream *stream, ui
 		place_to_wire(&head, &place);
 		out.head = &place;
 		out.tally = gallery_tally(&txn);
-		out.awaits_replay = awaited_replay(feeder->service, &txn);
+		feed_describe_loss(feeder->service, &txn, &lost, &out);
 		wire_set_time(&since, since_ms);
 		out.leads_since = since_ms ? &since : NULL;
 		wire_set_time(&sent, steady_vouch());
@@ -141,22 +169,24 @@ static unsigned feeder_count(const struct feeder *feeder)
 	return n;
 }
 
-/* Under the lock. If no call is left that could still change something, no further one begins. */
+/*
+ * Under the lock. No further call begins, because connections are still open, and a busy daemon
+ * would never be without one. Returns whether no call is left that could still change something.
+ */
 static bool feeder_try_finish(struct feeder *feeder)
 {
 	struct service *service = feeder->service;
-	bool is_last;
 
 	pthread_mutex_lock(&service->lock);
-	is_last = service->open <= feeder_count(feeder);
-	feeder->has_sent_all |= is_last;
+	feeder->refuses_calls = true;
+	feeder->is_final |= service->open <= feeder_count(feeder);
 	pthread_mutex_unlock(&service->lock);
-	return is_last;
+	return feeder->is_final;
 }
 
-bool feeder_has_sent_all(const struct feeder *feeder)
+bool feeder_refuses(const struct feeder *feeder, const struct rpc *rpc)
 {
-	return feeder->has_sent_all;
+	return feeder->refuses_calls && rpc != &stream_changes_rpc;
 }
 
 /* Under the lock: 0, or why a stream ends. A standby gets all changes before the daemon ends. */
@@ -226,7 +256,8 @@ static void *feeder_run(void *arg)
 			break;
 		else
 			pulse_wait(&feeder->pulse, &feeder->changed, &feeder->lock,
-				   FEED_HEARTBEAT_NS);
+				   feeder->draining ? FEED_GLANCE_MS * CLOCK_NS_PER_MS
+						    : FEED_HEARTBEAT_NS);
 	}
 	pthread_mutex_unlock(&feeder->lock);
 	pulse_end(&feeder->pulse);
@@ -279,6 +310,65 @@ static void feeder_tell(struct feeder *feeder, bool *flag)
 void feeder_drain(struct feeder *feeder)
 {
 	feeder_tell(feeder, &feeder->draining);
+}
+
+static bool feeder_leads_pair(const struct feeder *feeder)
+{
+	const struct service_options *options = &feeder->service->options;
+
+	return !options->cluster.log && writer_claims_lead(options->writer);
+}
+
+/* An unreadable record counts as yes. */
+static bool feeder_ever_had_standby(const struct feeder *feeder)
+{
+	struct db_txn txn;
+	bool was_followed;
+
+	if (db_begin_read(feeder->service->options.db, &txn))
+		return true;
+	was_followed = changes_standing(&txn).was_followed || txn.error;
+	db_abort(&txn);
+	return was_followed;
+}
+
+bool service_hand_over(struct service *service, uint32_t wait_ms, bool (*hurry)(void *ctx),
+		       void *ctx)
+{
+	struct feeder *feeder = service->feeder;
+	int64_t now = clock_monotonic_ns(), absent_ns = now + FEED_ABSENT_NS;
+	const int64_t end_ns = now + wait_ms * CLOCK_NS_PER_MS;
+	bool is_handed_over, was_followed, is_hurried = false;
+
+	for (;; now = clock_monotonic_ns()) {
+		if (!feeder_leads_pair(feeder))
+			return true;
+		pthread_mutex_lock(&feeder->lock);
+		is_handed_over = feeder->is_handed_over;
+		was_followed = feeder->was_followed;
+		if (feeder_count(feeder))
+			absent_ns = now + FEED_ABSENT_NS;
+		pthread_mutex_unlock(&feeder->lock);
+		/* A standby that has been away since the start must not slow every restart down. */
+		if (is_handed_over || !was_followed || is_hurried || now >= end_ns)
+			break;
+		if (now >= absent_ns) {
+			log_warning("standby_awaited", "left_ms=%lld",
+				    (long long)((end_ns - now) / CLOCK_NS_PER_MS));
+			absent_ns = CLOCK_FOREVER;
+		}
+		(void)poll(NULL, 0, FEED_GLANCE_MS);
+		is_hurried = hurry(ctx);
+	}
+	if (is_handed_over)
+		log_notice("handed_over", "change=%llu",
+			   (unsigned long long)writer_position(service->options.writer));
+	else if (was_followed || feeder_ever_had_standby(feeder))
+		log_error("not_handed_over", "message=%s",
+			  "the standby may lack erasures and enrolments; before you promote it, "
+			  "start this daemon again, wait until the standby follows, and stop it "
+			  "again");
+	return !is_hurried;
 }
 
 void feeder_close(struct feeder *feeder)
@@ -407,6 +497,8 @@ static int changes_apply(struct service_call *call, struct db_txn *txn, struct o
 /* From here on the feeder's thread ends the call. */
 static int changes_open_stream(struct service_call *call)
 {
+	const Biomatch__V1__StreamChangesRequest *request = CALL_REQUEST(call, StreamChanges);
+	const bool is_standby = request->after && !request->leads_since;
 	const struct changes_call *state = call->state;
 	struct feeder *feeder = call->service->feeder;
 	struct feed_stream *stream = feeder->streams;
@@ -415,7 +507,8 @@ static int changes_open_stream(struct service_call *call)
 	pthread_mutex_lock(&feeder->lock);
 	while (stream < feeder->streams + FEED_STREAMS && stream->call)
 		stream++;
-	if (feeder->draining)
+	if (feeder->draining &&
+	    (!is_standby || feeder->is_handed_over || !feeder_leads_pair(feeder)))
 		error = BM_EDRAIN;
 	/* Whoever leaves from here on finds the stream. */
 	else if (call_given_up(call))
@@ -424,6 +517,7 @@ static int changes_open_stream(struct service_call *call)
 		error = 0;
 	if (!error) {
 		*stream = (struct feed_stream){.call = call, .next = state->next, .received = true};
+		feeder->was_followed |= is_standby;
 		pthread_cond_signal(&feeder->changed);
 	}
 	pthread_mutex_unlock(&feeder->lock);
@@ -447,6 +541,19 @@ static void changes_send_comparison(struct service_call *call, const struct rank
 	call_send(call, &out.base);
 }
 
+/* Returns whether the caller has the last change of this leader, which stops. */
+static bool changes_end_handover(struct feeder *feeder, const struct rank *rank)
+{
+	bool has_all;
+
+	pthread_mutex_lock(&feeder->lock);
+	has_all = feeder->is_final && rank->own.since_ms && rank->order == RANK_SAME &&
+		  rank->own.head.sequence == feeder->head;
+	feeder->is_handed_over |= has_all;
+	pthread_mutex_unlock(&feeder->lock);
+	return has_all;
+}
+
 static int changes_open(struct service_call *call)
 {
 	const Biomatch__V1__StreamChangesRequest *request = CALL_REQUEST(call, StreamChanges);
@@ -456,7 +563,7 @@ static int changes_open(struct service_call *call)
 		return changes_open_stream(call);
 	state->rank.own.since_ms = pair_leads_since_ms(call->service->pair);
 	changes_send_comparison(call, &state->rank);
-	call_end(call, 0);
+	call_end(call, changes_end_handover(call->service->feeder, &state->rank) ? BM_EDRAIN : 0);
 	return 0;
 }
 

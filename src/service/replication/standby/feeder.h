@@ -11,10 +11,10 @@
 extern const struct rpc stream_changes_rpc;
 
 int feeder_open(struct service *service, struct feeder **out) BM_MUST_CHECK;
-/* Ends every stream once it has all changes; no new ones begin. */
+/* Ends every stream once it has all changes. Only the peer may begin a new one. */
 void feeder_drain(struct feeder *feeder);
-/* Under the service's lock. Returns whether a stream has ended so; it would miss a later change. */
-bool feeder_has_sent_all(const struct feeder *feeder);
+/* Under the service's lock. Returns whether a stream that ends could miss this call's change. */
+bool feeder_refuses(const struct feeder *feeder, const struct rpc *rpc);
 void feeder_close(struct feeder *feeder);
 /* Streams under way. */
 unsigned feeder_streams(struct feeder *feeder);

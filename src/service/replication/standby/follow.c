@@ -25,10 +25,12 @@ struct follow {
 	struct follow_state shown;
 	int64_t heard_ns;
 
+	_Atomic int64_t handover_ms; /* the writer's thread may clear it */
+
 	/* The thread's own. */
 	struct follow_state state;
-	bool leader_awaits_replay;
-	uint64_t here; /* the last change in the store */
+	struct audit_replay_due leader_due; /* its round is 0 or 1 */
+	uint64_t here;                      /* the last change in the store */
 	struct changes_batch held;
 	size_t whole;     /* so many of them end with the end of a write */
 	int64_t saved_ns; /* when the state was last stored; 0 if that is due */
@@ -74,6 +76,18 @@ static void follow_store_origin(const struct follow_job *own, struct db_txn *txn
 	changes_set_origin(txn, &origin);
 }
 
+/* A standby in step has the people that its leader has, and no others. */
+static void follow_store_replay_due(const struct follow *follow, struct db_txn *txn)
+{
+	const struct audit_replay_due *leader = &follow->leader_due;
+	struct audit_replay_due due = audit_decide_replay(audit_replay_due(txn), leader->round);
+
+	due.pending = leader->pending;
+	if (leader->since_ms)
+		due.since_ms = leader->since_ms;
+	audit_set_replay_due(txn, due);
+}
+
 static int follow_apply(struct writer_job *job, struct gallery_store *store, struct db_txn *txn)
 {
 	struct follow_job *own = (void *)job;
@@ -102,11 +116,9 @@ static int follow_apply(struct writer_job *job, struct gallery_store *store, str
 	standing.refusal = follow_refusal_to_store(own->state->refusal);
 	changes_set_standing(txn, &standing);
 	follow_store_origin(own, txn);
-	/* A standby in step has the people that its leader has, and no others. */
 	if (own->is_in_step)
-		audit_set_replay_due(txn, audit_decide_replay(audit_replay_due(txn),
-							      follow->leader_awaits_replay));
-	return txn->error;
+		follow_store_replay_due(follow, txn);
+	return changes_set_handover(txn, atomic_load(&follow->handover_ms));
 }
 
 static void follow_done(struct writer_job *job, int error)
@@ -202,7 +214,7 @@ static int follow_advance(struct follow *follow, uint64_t head, uint64_t tally)
 	struct follow_state next = follow->state;
 	int error = 0;
 
-	if (reaches_head)
+	if (reaches_head && !next.is_leaderless)
 		next.in_step_ms = clock_wall_ms();
 	if (follow_write_is_due(follow, reaches_head))
 		error = follow_write(follow, &next, reaches_head);
@@ -223,6 +235,29 @@ static int follow_advance(struct follow *follow, uint64_t head, uint64_t tally)
 	return 0;
 }
 
+static void follow_take_replay_due(struct follow *follow,
+				   const Biomatch__V1__StreamChangesResponse *from)
+{
+	struct audit_replay_due due = {
+		.round = from->awaits_replay,
+		.pending = from->awaits_replay_after_promotion ? AUDIT_PROMOTED : AUDIT_NO_LOSS};
+
+	if (from->lost_since && wire_time_ms(from->lost_since, &due.since_ms))
+		due.since_ms = 0;
+	if (memcmp(&due, &follow->leader_due, sizeof(due)) != 0)
+		follow->saved_ns = 0;
+	follow->leader_due = due;
+}
+
+/* The next write stores it. */
+static void follow_set_handover(struct follow *follow, bool is_handed_over)
+{
+	const int64_t at_ms = is_handed_over ? clock_latest_ms() : 0;
+
+	if (atomic_exchange(&follow->handover_ms, at_ms) != at_ms)
+		follow->saved_ns = 0;
+}
+
 static int follow_take(void *ctx, const ProtobufCMessage *message)
 {
 	const Biomatch__V1__StreamChangesResponse *from = WIRE_AS(StreamChangesResponse, message);
@@ -238,9 +273,9 @@ static int follow_take(void *ctx, const ProtobufCMessage *message)
 	if (from->sent_at && !wire_time_ms(from->sent_at, &sent_ms))
 		steady_hear(sent_ms);
 	follow->state.is_leaderless = !from->leads_since;
-	if (follow->leader_awaits_replay != from->awaits_replay)
-		follow->saved_ns = 0;
-	follow->leader_awaits_replay = from->awaits_replay;
+	if (from->leads_since || from->head->sequence != follow->here)
+		follow_set_handover(follow, false);
+	follow_take_replay_due(follow, from);
 	for (size_t i = 0; !error && i < from->n_changes; i++)
 		error = follow_hold(follow, from->changes[i], from->head->sequence);
 	return error ? error : follow_advance(follow, from->head->sequence, from->tally);
@@ -264,8 +299,13 @@ static void follow_finish(struct follow *follow, struct link *link, int refusal)
 {
 	struct follow_state *state = &follow->state;
 	const uint64_t head = follow->here + state->lag;
+	/* A stream that has begun ends with SHUTTING_DOWN only after the last change. */
+	const bool is_handed_over = link_ended_with(link, BM_EDRAIN) && state->is_connected &&
+				    !state->is_leaderless && !state->lag && !follow->held.n;
 	int error = 0;
 
+	if (is_handed_over)
+		follow_set_handover(follow, true);
 	if (state->is_connected || refusal != state->refusal)
 		follow->saved_ns = 0;
 	state->is_connected = state->is_leaderless = false;
@@ -277,6 +317,8 @@ static void follow_finish(struct follow *follow, struct link *link, int refusal)
 	changes_batch_drop(&follow->held, follow->held.n);
 	state->lag = head > follow->here ? head - follow->here : 0;
 	follow_show(follow, false);
+	if (is_handed_over)
+		log_notice("handover_received", "change=%llu", (unsigned long long)head);
 }
 
 bool follow_once(struct follow *follow, struct link *link, const struct rank *rank)
@@ -292,6 +334,36 @@ bool follow_once(struct follow *follow, struct link *link, const struct rank *ra
 	return was_connected;
 }
 
+bool follow_hear_comparison(struct follow *follow, const struct link *link, const struct rank *rank)
+{
+	const bool is_same = rank && rank->order == RANK_SAME;
+	const bool leads = rank && rank->peer.since_ms;
+
+	if (is_same && leads && link_ended_with(link, BM_EDRAIN)) {
+		/* The end of the stream was lost with the link. */
+		if (!atomic_load(&follow->handover_ms))
+			follow_set_handover(follow, true);
+		follow_save(follow);
+		return true;
+	}
+	/*
+	 * A peer that is back as a standby writes nothing. One that refuses the call may lead,
+	 * unless its disk is full: then it can neither write nor answer while it stops.
+	 */
+	if (rank ? leads || !is_same
+		 : link->end.kind == LINK_REFUSED && !link_ended_with(link, BM_EFULL)) {
+		follow_set_handover(follow, false);
+		follow_save(follow);
+	}
+	return false;
+}
+
+int follow_hear_claim(struct follow *follow, struct db_txn *txn)
+{
+	atomic_store(&follow->handover_ms, 0);
+	return changes_set_handover(txn, 0);
+}
+
 void follow_save(struct follow *follow)
 {
 	if (follow->saved_ns)
@@ -304,6 +376,7 @@ void follow_save(struct follow *follow)
 void follow_forget(struct follow *follow)
 {
 	follow->state = (struct follow_state){0};
+	atomic_store(&follow->handover_ms, 0);
 	follow->saved_ns = 0;
 	follow_show(follow, false);
 }
@@ -317,10 +390,12 @@ struct follow_state follow_look(struct follow *follow)
 	state.knows_lag =
 		state.is_connected && clock_monotonic_ns() - follow->heard_ns < FOLLOW_HEARD_NS;
 	pthread_mutex_unlock(&follow->lock);
+	state.handover_ms = atomic_load(&follow->handover_ms);
 	return state;
 }
 
-int follow_new(struct service *service, const struct changes_standing *stored, struct follow **out)
+int follow_new(struct service *service, const struct changes_standing *stored, int64_t handover_ms,
+	       struct follow **out)
 {
 	struct follow *follow = calloc(1, sizeof(*follow));
 
@@ -330,6 +405,7 @@ int follow_new(struct service *service, const struct changes_standing *stored, s
 	follow->state.in_step_ms = stored->in_step_ms;
 	follow->state.refusal = follow_refusal_from_store(stored->refusal);
 	follow->shown = follow->state;
+	atomic_init(&follow->handover_ms, handover_ms);
 	pthread_mutex_init(&follow->lock, NULL);
 	*out = follow;
 	return 0;

@@ -229,6 +229,11 @@ void pair_listening(struct pair *pair)
 	}
 }
 
+void pair_drain(struct pair *pair)
+{
+	atomic_store(&pair->listens, false);
+}
+
 static void pair_store_doubt(struct db_txn *txn, enum changes_doubt doubt)
 {
 	struct changes_origin origin = changes_origin(txn);
@@ -253,11 +258,15 @@ int pair_hear(struct service_call *call, struct db_txn *txn, struct rank *rank)
 {
 	struct pair *pair = call->service->pair;
 	struct changes_standing standing = changes_standing(txn);
+	int error;
 
 	if (!standing.was_followed) {
 		standing.was_followed = true;
 		changes_set_standing(txn, &standing);
 	}
+	error = rank->peer.since_ms ? follow_hear_claim(pair->follow, txn) : 0;
+	if (error)
+		return error;
 	pair_rank(pair, rank);
 	if (rank_yields(rank))
 		return pair_give_way(call, txn, rank);
@@ -320,14 +329,17 @@ static bool pair_take_changes(struct pair *pair, const struct rank *rank)
 static bool pair_stream(struct pair *pair)
 {
 	struct link *link = &pair->link;
-	bool was_connected = false;
+	bool was_connected = false, is_compared;
 	struct rank rank;
 
 	follow_save(pair->follow);
-	if (!link_open(link) && link_compare(link, FOLLOW_IDLE_MS, &rank)) {
+	if (link_open(link))
+		return false;
+	is_compared = link_compare(link, FOLLOW_IDLE_MS, &rank);
+	if (is_compared)
 		pair_note(pair, &rank);
+	if (!follow_hear_comparison(pair->follow, link, is_compared ? &rank : NULL) && is_compared)
 		was_connected = pair_take_changes(pair, &rank);
-	}
 	link_close(link);
 	if (was_connected)
 		pair_note(pair, &(struct rank){0});
@@ -496,12 +508,14 @@ static int pair_recall(struct pair *pair)
 {
 	struct changes_standing standing;
 	struct changes_place head = {0};
+	int64_t handover_ms;
 	struct db_txn txn;
 	int error = db_begin_read(pair->service->options.db, &txn);
 
 	if (error)
 		return error;
 	standing = changes_standing(&txn);
+	handover_ms = changes_handover_ms(&txn);
 	error = changes_head(&txn, &head);
 	atomic_init(&pair->since_ms, pair_first_claim(pair, &txn, head.epoch));
 	if (pair_is_alone(pair, &txn)) {
@@ -510,7 +524,7 @@ static int pair_recall(struct pair *pair)
 	}
 	error = error ? error : txn.error;
 	db_abort(&txn);
-	return error ? error : follow_new(pair->service, &standing, &pair->follow);
+	return error ? error : follow_new(pair->service, &standing, handover_ms, &pair->follow);
 }
 
 int pair_open(struct service *service, struct pair **out)

@@ -16,6 +16,8 @@ int pair_open(struct service *service, struct pair **out) BM_MUST_CHECK;
 void pair_close(struct pair *pair);
 /* The peer can reach this daemon from now on. Returns once the role is settled. */
 void pair_listening(struct pair *pair);
+/* The daemon stops, and shows its claim no more. The standby would take that for its return. */
+void pair_drain(struct pair *pair);
 /* Gives up a wait for the peer that has taken too long. */
 void pair_tick(struct pair *pair);
 struct follow_state pair_look(struct pair *pair);

@@ -3,7 +3,7 @@
  *
  * Page: docs/machines.md
  * Tests: unit/writer/role_test e2e/standby_test e2e/role_test e2e/went_back_test
- * e2e/old_peer_test e2e/rolling_upgrade_test
+ * e2e/old_peer_test e2e/rolling_upgrade_test e2e/switchover_test loopback/handover_test
  */
 #include <math.h>
 
@@ -71,6 +71,7 @@ static void standby_drain(struct service *service)
 {
 	/* A change after the end of the streams would part this store from its standby. */
 	jobs_stop(service->jobs);
+	pair_drain(service->pair);
 	feeder_drain(service->feeder);
 }
 

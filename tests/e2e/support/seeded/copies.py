@@ -63,11 +63,15 @@ class Copies(Table):
         answer = self.pair.follower.call("RunRetention", request_id=str(next(self.numbers)))
         assert answer in NO_WRITES, answer if isinstance(answer, str) else "both daemons take writes"
 
-    def promote_follower(self, may_be_stale):
+    def promote_follower(self, is_handed_over):
+        """Without a handover, the operator uses force. The model has the loss, so the replay is closed."""
         self.pair.exchange()
         answer = self.pair.leader.call("PromoteStandby", request_id=str(next(self.numbers)))
-        if answer == "STANDBY_BEHIND" and may_be_stale:
+        if answer == "STANDBY_BEHIND" and not is_handed_over:
             answer = self.pair.leader.call("PromoteStandby", request_id=str(next(self.numbers)), force=True)
+            self.assertNotIsInstance(answer, str, "PromoteStandby")
+            self.assertTrue(answer.awaits_replay)
+            self.pair.close_replay()
         self.assertNotIsInstance(answer, str, "PromoteStandby")
 
     def rejoin(self, may_diverge):
@@ -105,7 +109,7 @@ class Copies(Table):
         may_diverge = lost or (how != "SIGTERM" and self.model.second_model)
         if may_diverge:
             self.copies = []
-        self.promote_follower(lost)
+        self.promote_follower(how == "SIGTERM" and not lost)
         if lost:
             self.model, self.behind = lost.at(self.period), None
             pair.cut(float("inf"))

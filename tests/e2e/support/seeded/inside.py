@@ -31,6 +31,18 @@ def library():
     return loaded
 
 
+@contextlib.contextmanager
+def second_signal():
+    """Ends a leader's wait for a standby that cannot come. The daemon looks for the signal on this thread."""
+    before = signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM])
+    signal.raise_signal(signal.SIGTERM)
+    try:
+        yield
+    finally:
+        signal.sigtimedwait([signal.SIGTERM], 0)
+        signal.pthread_sigmask(signal.SIG_SETMASK, before)
+
+
 class Inside(Player):
     faces = Drawings
     first_pause = 0.0006
@@ -50,6 +62,8 @@ class Inside(Player):
             # Only a leader that stops in order has something left to send. Others would wait for the peer to hang up.
             for line in pair.lines() if pair.kind == "standby" and (self is pair.follower or how == signal.SIGKILL) else ():
                 stack.enter_context(line.interrupted())
+            if pair.kind == "standby" and not (pair.is_whole() and pair.follower.daemon):
+                stack.enter_context(second_signal())
             library().inside_close(daemon)
 
     def die_over(self, moment, rpc, fields):

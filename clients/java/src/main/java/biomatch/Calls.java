@@ -2160,7 +2160,8 @@ public abstract sealed class Calls permits Client {
 
   /**
    * Streams the change log from any place, then every new change, until the caller disconnects.
-   * Standbys follow this.
+   * Standbys follow this. If the stream has had a response, it ends with SHUTTING_DOWN only
+   * after the daemon's last change.
    */
   public Responses<StreamChangesResponse> streamChanges(StreamChangesRequest request) {
     return stream("biomatch.v1.AdminService/StreamChanges", request, StreamChangesResponse.getDefaultInstance());
@@ -2174,9 +2175,9 @@ public abstract sealed class Calls permits Client {
   }
 
   /**
-   * Makes a standby the leader. Stop its old leader first. Fails with STANDBY_BEHIND if the
-   * standby is stale, pruned or diverged. An old leader that can be reached accepts no changes
-   * once this returns.
+   * Makes a standby the leader. Stop its old leader first. Fails with STANDBY_BEHIND unless
+   * that leader has handed over all changes in the last five minutes. An old leader that can be
+   * reached accepts no changes once this returns.
    */
   public PromoteStandbyResponse promoteStandby(PromoteStandbyRequest request) {
     return Tasks.await(promoteStandbyAsync(request));

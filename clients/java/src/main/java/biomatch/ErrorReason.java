@@ -191,10 +191,7 @@ public enum ErrorReason {
   SUPERSEDED,
   /** UNAVAILABLE: the standby has not kept up with its leader for longer than follow.max_age. */
   STANDBY_STALE,
-  /**
-   * FAILED_PRECONDITION: the standby may lack changes; let it catch up, or promote it with
-   * force.
-   */
+  /** FAILED_PRECONDITION: the standby may lack changes. */
   STANDBY_BEHIND,
   /** FAILED_PRECONDITION: a daemon of the pair or cluster is too old. */
   PEER_TOO_OLD,
