@@ -225,8 +225,11 @@ static int daemon_open_store(struct daemon *d, char message[DAEMON_MESSAGE_LEN])
 		.scrubbing = conf->store.scrub ? DB_SCRUB : DB_NO_SCRUB,
 	};
 	const int64_t served_ms = timekeeper_last_served_ms(conf->store.path);
-	int error = db_open(conf->store.path, &db_options, &d->db, reason);
+	int error = offline_check_finished(conf, message);
 
+	if (error)
+		return error;
+	error = db_open(conf->store.path, &db_options, &d->db, reason);
 	if (error) {
 		snprintf(message, DAEMON_MESSAGE_LEN, "%s",
 			 *reason ? reason : bm_error_text(error));
@@ -235,6 +238,8 @@ static int daemon_open_store(struct daemon *d, char message[DAEMON_MESSAGE_LEN])
 	/* A daemon that was killed may have erased without getting to it. */
 	db_want_scrub(d->db);
 	error = gallery_store_open(d->db, d->keys, d->pack, &d->store);
+	if (!error)
+		error = offline_notice_copy(conf, d->db);
 	if (!error) {
 		timekeeper_init(&d->timekeeper, conf, d->db,
 				gallery_store_was_upgraded(d->store) ? served_ms : 0);

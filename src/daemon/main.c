@@ -459,7 +459,7 @@ static int main_check(const struct arguments *a, const struct conf *conf)
 	int error;
 
 	unfinished_end_on_signals();
-	error = daemon_check(conf, message);
+	error = offline_check_finished(conf, message) ?: daemon_check(conf, message);
 	if (error)
 		return main_fail_with_store(conf, error, message);
 	if (*message)

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
@@ -20,6 +21,10 @@
 #include "face/pack/pack.h"
 #include "store/gallery/gallery.h"
 #include "store/keys/keys.h"
+#include "timekeeper.h"
+
+#define OFFLINE_STAGING    "restore.new"
+#define OFFLINE_UNFINISHED "unfinished"
 
 int offline_fail(struct offline_store *offline, int error, const char *what)
 {
@@ -152,6 +157,27 @@ int offline_check_vacant(const struct conf *conf, char message[DAEMON_MESSAGE_LE
 	return BM_EIO;
 }
 
+int offline_check_finished(const struct conf *conf, char message[DAEMON_MESSAGE_LEN])
+{
+	const char *mark = PATH_IN(conf->store.path, OFFLINE_UNFINISHED);
+	uint8_t *option = NULL;
+	size_t len;
+
+	if (!access(PATH_IN(conf->store.path, "data.mdb"), F_OK) ||
+	    (access(mark, F_OK) && access(PATH_IN(conf->store.path, OFFLINE_STAGING), F_OK)))
+		return 0;
+	if (file_read(mark, 32, &option, &len))
+		option = NULL;
+	snprintf(message, DAEMON_MESSAGE_LEN,
+		 "%.300s has no store, because biomatchd %s has not finished; run that command "
+		 "again, or wait for its end; to begin with an empty store instead, delete "
+		 "the file " OFFLINE_UNFINISHED " and the folder " OFFLINE_STAGING " there",
+		 conf->store.path,
+		 option ? (const char *)option : "--restore, --load, --join or --create-store");
+	free(option);
+	return BM_ECONF;
+}
+
 /*
  * A link is made only where there is nothing: whatever came meanwhile stays, with its lock.mdb.
  * Otherwise that file is the former store's, and a backup of that store may still use it.
@@ -160,12 +186,16 @@ int offline_move_in(struct offline_store *offline, const struct conf *conf,
 		    const struct staging_dir *staging)
 {
 	const char *lock = PATH_IN(conf->store.path, "lock.mdb");
+	const char *mark = PATH_IN(conf->store.path, OFFLINE_UNFINISHED);
 	int fd, error = offline_check_vacant(conf, offline->message);
 
 	if (error)
 		return error;
 	if (unlink(lock) && errno != ENOENT)
 		return offline_fail_file(offline, BM_EIO, lock);
+	/* The new store need not have the changes of the former one. */
+	if (timekeeper_forget_place(conf->store.path))
+		return offline_fail_file(offline, BM_EIO, conf->store.path);
 	if (link(staging->data, staging->target))
 		return offline_fail_file(offline, BM_EIO, staging->target);
 	fd = open(conf->store.path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -173,6 +203,8 @@ int offline_move_in(struct offline_store *offline, const struct conf *conf,
 		error = offline_fail_file(offline, BM_EIO, conf->store.path);
 	if (fd >= 0)
 		close(fd);
+	if (!error && unlink(mark) && errno != ENOENT)
+		error = offline_fail_file(offline, BM_EIO, mark);
 	return error;
 }
 
@@ -201,13 +233,14 @@ int offline_open_staging(struct offline_store *offline, const struct conf *conf,
 	return db_open(staging->dir, &options, &offline->db, offline->message);
 }
 
-int offline_make_staging(struct offline_store *offline, const struct conf *conf,
+int offline_make_staging(struct offline_store *offline, const struct conf *conf, const char *option,
 			 struct staging_dir *staging)
 {
 	const char *const made[] = {staging->dir, staging->owner, staging->lock, staging->data};
+	const char *mark = PATH_IN(conf->store.path, OFFLINE_UNFINISHED);
 	int fd, error;
 
-	snprintf(staging->dir, sizeof(staging->dir), "%s/restore.new", conf->store.path);
+	snprintf(staging->dir, sizeof(staging->dir), "%s/" OFFLINE_STAGING, conf->store.path);
 	snprintf(staging->data, sizeof(staging->data), "%s/data.mdb", staging->dir);
 	snprintf(staging->lock, sizeof(staging->lock), "%s/lock.mdb", staging->dir);
 	snprintf(staging->owner, sizeof(staging->owner), "%s/daemon.lock", staging->dir);
@@ -223,5 +256,9 @@ int offline_make_staging(struct offline_store *offline, const struct conf *conf,
 		unfinished_add(made[i]);
 	/* Of one that was killed. */
 	unfinished_remove();
+	if (!option && offline_check_finished(conf, offline->message))
+		return BM_ECONF;
+	if (option && file_replace(mark, option, strlen(option), 0600))
+		return offline_fail_file(offline, BM_EIO, mark);
 	return mkdir(staging->dir, 0700) ? offline_fail_file(offline, BM_EIO, staging->dir) : 0;
 }

@@ -19,6 +19,16 @@ struct offline_trust {
 	size_t n; /* 0 to judge no signature */
 };
 
+struct db;
+
+/* Returns BM_ECONF if the store is missing because the command that makes it has not finished. */
+int offline_check_finished(const struct conf *conf, char message[DAEMON_MESSAGE_LEN]) BM_MUST_CHECK;
+/*
+ * If the store lacks a change that it has had in this folder, this marks it as restored, which
+ * makes a replay due. Call it before anything adds a change. It fills no message.
+ */
+int offline_notice_copy(const struct conf *conf, struct db *db) BM_MUST_CHECK;
+
 /*
  * Checks all there is and prints every fault. BM_ECORRUPT when there was one. A node of a shared
  * log always prints its digest.

@@ -75,7 +75,7 @@ int offline_create(const struct conf *conf, char message[DAEMON_MESSAGE_LEN])
 			 "create --policy");
 		return BM_ECONF;
 	}
-	error = offline_make_staging(&offline, conf, &staging);
+	error = offline_make_staging(&offline, conf, NULL, &staging);
 	if (error)
 		return error;
 	error = offline_open_inputs(&offline, conf)

@@ -198,7 +198,7 @@ int offline_load(const struct conf *conf, const char *file, const char *private_
 	struct staging_dir staging;
 	uint64_t entries;
 	char pack[DAEMON_MESSAGE_LEN] = "";
-	int error = offline_make_staging(&offline, conf, &staging);
+	int error = offline_make_staging(&offline, conf, "--load", &staging);
 
 	if (error)
 		return error;

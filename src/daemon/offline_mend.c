@@ -45,7 +45,9 @@ static int offline_open_to_mend(struct offline_store *offline, const struct conf
 	error = offline_open_inputs(offline, conf);
 	if (!error)
 		error = db_open(conf->store.path, &options, &offline->db, offline->message);
-	return error ? error : offline_open_galleries(offline, conf->store.path);
+	if (!error)
+		error = offline_open_galleries(offline, conf->store.path);
+	return error ?: offline_fail(offline, offline_notice_copy(conf, offline->db), path);
 }
 
 static int offline_mend_store(struct offline_store *offline, const struct conf *conf,

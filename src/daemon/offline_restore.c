@@ -1,4 +1,4 @@
-/* --restore. */
+/* --restore, and a data.mdb that was put back by hand, which counts as restored. */
 #include <fcntl.h>
 #include <inttypes.h>
 #include <libgen.h>
@@ -7,6 +7,7 @@
 
 #include "base/clock.h"
 #include "base/file.h"
+#include "base/log.h"
 #include "base/unfinished.h"
 #include "base/utc.h"
 #include "choice.h"
@@ -17,6 +18,7 @@
 #include "store/backup/nightly.h"
 #include "store/backup/series.h"
 #include "store/changes/changes.h"
+#include "timekeeper.h"
 
 /* The chain has filled the message if one of its files is at fault. */
 static int offline_fail_restoring(struct offline_store *offline, int error,
@@ -175,6 +177,43 @@ static int offline_mark_restored(struct restoring *r)
 	return error;
 }
 
+static int offline_lacks_place(const struct conf *conf, struct db *db,
+			       const struct changes_place *place, bool *out)
+{
+	struct changes_place head;
+	struct db_txn txn;
+	const int error = db_begin_read(db, &txn);
+
+	if (error)
+		return error;
+	/* An empty node notes its loss itself, when it joins the shared log. */
+	*out = !changes_head(&txn, &head) && (head.sequence || !offline_shares_log(conf)) &&
+	       changes_find(&txn, place) == BM_EDIVERGED;
+	db_abort(&txn);
+	return 0;
+}
+
+int offline_notice_copy(const struct conf *conf, struct db *db)
+{
+	struct restoring r = {.offline.db = db, .conf = conf};
+	struct changes_place place;
+	bool went_back = false;
+	int error = timekeeper_recall_place(conf->store.path, &place)
+			    ? offline_lacks_place(conf, db, &place, &went_back)
+			    : 0;
+
+	if (error || !went_back)
+		return error;
+	log_error("store_went_back", "change=%" PRIu64 " message=%s", place.sequence,
+		  offline_stands_alone(conf)
+			  ? "data.mdb lacks this change, which it had before; put the newer file "
+			    "back, or repeat the later erasures with biomatch audit replay"
+			  : "data.mdb lacks this change, which it had before; unless it catches "
+			    "up, repeat the later erasures with biomatch audit replay");
+	/* In this order, a crash between the two only marks the store twice. */
+	return offline_mark_restored(&r) ?: timekeeper_forget_place(conf->store.path);
+}
+
 static int offline_finish_staging(struct restoring *r)
 {
 	int error = offline_open_staging(&r->offline, r->conf, &r->staging, r->scrubbing);
@@ -245,7 +284,7 @@ int offline_restore_stream(const struct conf *conf, int fd, const struct envelop
 			   char message[DAEMON_MESSAGE_LEN])
 {
 	struct restoring r = {.offline.message = message, .conf = conf, .is_live = true};
-	int error = offline_make_staging(&r.offline, conf, &r.staging);
+	int error = offline_make_staging(&r.offline, conf, "--join", &r.staging);
 	char path[32];
 
 	if (error)
@@ -261,7 +300,7 @@ int offline_restore(const struct conf *conf, const char *file, const char *priva
 {
 	struct restoring r = {.offline = {.message = message, .salvage = salvage}, .conf = conf};
 	struct envelope_key *key = NULL;
-	int error = offline_make_staging(&r.offline, conf, &r.staging);
+	int error = offline_make_staging(&r.offline, conf, "--restore", &r.staging);
 
 	if (error)
 		return error;

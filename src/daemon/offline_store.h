@@ -67,8 +67,14 @@ struct staging_dir {
 	char dir[4096], data[4200], lock[4200], owner[4200], target[4200];
 };
 
-/* Fails if the configured store already exists. unfinished_remove removes the directory. */
-int offline_make_staging(struct offline_store *offline, const struct conf *conf,
+/*
+ * Fails if the configured store already exists. unfinished_remove removes the directory.
+ *
+ * `option` names the command that fills the store. Until offline_move_in, a file keeps that name,
+ * so that nobody makes an empty store instead, however the command ends. NULL is for a command that
+ * makes an empty store itself.
+ */
+int offline_make_staging(struct offline_store *offline, const struct conf *conf, const char *option,
 			 struct staging_dir *staging) BM_MUST_CHECK;
 /* Opens offline->db in the staging directory, for writing. */
 int offline_open_staging(struct offline_store *offline, const struct conf *conf,

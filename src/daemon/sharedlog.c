@@ -170,6 +170,9 @@ static int seed_open(struct seed *seed, const struct conf *conf)
 
 	if (error)
 		return seed_fail(seed, error, conf->store.key);
+	error = offline_check_finished(conf, seed->message);
+	if (error)
+		return error;
 	/* As its writer: what a daemon added meanwhile would be in no log. */
 	error = db_open(conf->store.path, &options, &seed->db, reason);
 	if (error) {
@@ -177,6 +180,9 @@ static int seed_open(struct seed *seed, const struct conf *conf)
 			 *reason ? reason : bm_error_text(error));
 		return error;
 	}
+	error = offline_notice_copy(conf, seed->db);
+	if (error)
+		return seed_fail(seed, error, conf->store.path);
 	log.keys = seed->keys;
 	error = sharedlog_open(&log, &seed->log);
 	if (!error)

@@ -28,25 +28,28 @@
 #define TIMEKEEPER_ZONE_S (INT64_C(14) * 3600)
 
 /*
- * Both files have this content. A file of release 1.4.0 has only the first line. Release 2.0.0
- * overwrites only the first two, so the last checksum is then wrong.
+ * Both files have this content. A file of release 1.4.0 has only the first line, and one of 2.0.0
+ * the first two. Each checksum covers all before it, so a place is void once 2.0.0 has written.
  */
 struct timekeeper_record {
 	int64_t ms, believed_ms, first_checksum;
 	int64_t machine_ms, witnessed_ms, has_peers, checksum;
+	struct changes_place place;
 	int64_t last_checksum;
 };
 
 #define TIMEKEEPER_SUM(record, field)                                                              \
 	((int64_t)bytes_checksum(record, offsetof(struct timekeeper_record, field)))
 
-static struct timekeeper_record timekeeper_record_of(struct steady steady, bool has_peers)
+static struct timekeeper_record timekeeper_record_of(struct steady steady, bool has_peers,
+						     struct changes_place place)
 {
 	struct timekeeper_record record = {.ms = steady.ms,
 					   .believed_ms = steady.believed_ms,
 					   .machine_ms = steady.machine_ms,
 					   .witnessed_ms = steady.witnessed_ms,
-					   .has_peers = has_peers};
+					   .has_peers = has_peers,
+					   .place = place};
 
 	record.first_checksum = TIMEKEEPER_SUM(&record, first_checksum);
 	record.checksum = TIMEKEEPER_SUM(&record, checksum);
@@ -77,17 +80,19 @@ static bool timekeeper_read(const char *path, struct timekeeper_record *out)
 			.ms = out->ms,
 			.believed_ms = out->believed_ms,
 			.machine_ms = out->believed_ms ? clock_machine_ms() : out->ms};
+	if (out->last_checksum != TIMEKEEPER_SUM(out, last_checksum))
+		out->place = (struct changes_place){0};
 	return is_read;
 }
 
 /*
  * The file is overwritten in place, which also works on a full disk. It is not synchronised: an
- * older time only looks like a longer stop.
+ * older time only looks like a longer stop, and the store has every older change.
  */
 static void timekeeper_save(struct timekeeper *keeper, struct steady steady)
 {
-	const struct timekeeper_record record =
-		timekeeper_record_of(steady, keeper->awaited_ms > 0 || steady_has_peers());
+	const struct timekeeper_record record = timekeeper_record_of(
+		steady, keeper->awaited_ms > 0 || steady_has_peers(), keeper->place);
 	const int fd = open(PATH_IN(keeper->dir, TIMEKEEPER_FILE),
 			    O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
 	const bool fails = fd < 0 || file_write_full(fd, &record, sizeof(record));
@@ -116,6 +121,45 @@ void timekeeper_recall(const char *dir)
 	/* A backup from the far future would count as the newest one for that long. */
 	record.witnessed_ms = 0;
 	steady_begin(timekeeper_steady_of(&record), false);
+}
+
+bool timekeeper_recall_place(const char *dir, struct changes_place *out)
+{
+	struct timekeeper_record record;
+
+	if (!timekeeper_read(PATH_IN(dir, TIMEKEEPER_FILE), &record))
+		return false;
+	*out = record.place;
+	return out->sequence != 0;
+}
+
+int timekeeper_forget_place(const char *dir)
+{
+	const int fd = open(PATH_IN(dir, TIMEKEEPER_FILE), O_WRONLY | O_CLOEXEC | O_NOFOLLOW);
+	struct stat file;
+	bool fails;
+
+	if (fd < 0)
+		return errno == ENOENT ? 0 : BM_EIO;
+	fails = fstat(fd, &file) ||
+		ftruncate(fd,
+			  MIN(file.st_size, (off_t)offsetof(struct timekeeper_record, place))) ||
+		fsync(fd);
+	return close(fd) || fails ? BM_EIO : 0;
+}
+
+/* A reader may see a commit that is not on disk yet. The next tick then tries again. */
+static void timekeeper_follow_store(struct timekeeper *keeper)
+{
+	struct changes_place head;
+	struct db_txn txn;
+
+	if (!keeper->writer || writer_durable_position(keeper->writer) == keeper->place.sequence ||
+	    db_begin_read(keeper->db, &txn))
+		return;
+	if (!changes_head(&txn, &head) && head.sequence <= writer_durable_position(keeper->writer))
+		keeper->place = head;
+	db_abort(&txn);
 }
 
 /* Entries without an endpoint prove nothing: a restore has written some by this machine's clock. */
@@ -222,6 +266,7 @@ static void timekeeper_tick(void *ctx)
 	struct steady steady;
 
 	timekeeper_take_confirmation(keeper);
+	timekeeper_follow_store(keeper);
 	steady = steady_tick();
 	if (steady.ms)
 		timekeeper_save(keeper, steady);
@@ -246,6 +291,7 @@ void timekeeper_init(struct timekeeper *keeper, const struct conf *conf, struct 
 				      .db = db,
 				      .awaited_ms = has_peers ? TIMEKEEPER_AWAIT_MS : 0};
 	if (is_saved) {
+		keeper->place = record.place;
 		keeper->dated_ms =
 			steady_judge(record.ms + record.witnessed_ms, record.machine_ms).likely_ms;
 		steady_begin(timekeeper_steady_of(&record), has_peers);
@@ -276,8 +322,8 @@ void timekeeper_stop(struct timekeeper *keeper)
 
 int timekeeper_confirm(const char *dir, const char *day, char message[DAEMON_MESSAGE_LEN])
 {
-	const struct timekeeper_record record =
-		timekeeper_record_of((struct steady){.ms = clock_machine_ms()}, false);
+	const struct timekeeper_record record = timekeeper_record_of(
+		(struct steady){.ms = clock_machine_ms()}, false, (struct changes_place){0});
 	const int64_t now_s = record.ms / 1000;
 	char now[UTC_SIZE];
 	int64_t day_s;

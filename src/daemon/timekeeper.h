@@ -1,12 +1,16 @@
 /*
  * Keeps the steady time (base/steady.h) in a file beside the store, so that it outlasts a restart.
  * The time belongs to the machine, so no backup, dump or follower gets that file.
+ *
+ * The file also names a recent change of the store. It is the witness against a data.mdb that was
+ * put back from a copy. It never names a change that a power cut could take back.
  */
 #ifndef DAEMON_TIMEKEEPER_H
 #define DAEMON_TIMEKEEPER_H
 
 #include "base/ticker.h"
 #include "daemon.h"
+#include "store/changes/changes.h"
 
 struct db;
 struct writer;
@@ -16,6 +20,7 @@ struct timekeeper {
 	struct db *db;
 	struct writer *writer;
 	struct ticker ticker;
+	struct changes_place place;   /* that the file names; all zeros for none */
 	int64_t dated_ms;             /* by which records were dated at the last tick */
 	int awaited_ms;               /* how much longer the daemon waits for a peer's time */
 	bool is_doubted, cannot_save; /* as last logged */
@@ -36,6 +41,11 @@ void timekeeper_init(struct timekeeper *keeper, const struct conf *conf, struct 
 		     int64_t former_ms);
 int timekeeper_start(struct timekeeper *keeper, struct writer *writer) BM_MUST_CHECK;
 void timekeeper_stop(struct timekeeper *keeper);
+
+/* Returns false if the file names no change. */
+bool timekeeper_recall_place(const char *dir, struct changes_place *out);
+/* Removes the change from the file, on disk, and keeps the time. BM_EIO with errno. */
+int timekeeper_forget_place(const char *dir) BM_MUST_CHECK;
 
 /* Gives a backup the daemon's steady time, if there is one. */
 void timekeeper_recall(const char *dir);

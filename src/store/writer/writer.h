@@ -200,6 +200,8 @@ int writer_submit(struct writer *writer, struct writer_job *job) BM_MUST_CHECK;
  * Whoever has seen an answer of this daemon has seen no later change. Any thread.
  */
 uint64_t writer_position(const struct writer *writer);
+/* The same without a commit that is under way, so no power cut takes this change back. */
+uint64_t writer_durable_position(const struct writer *writer);
 
 /* A call that waits until this store has a change. */
 struct writer_wait {

@@ -104,7 +104,7 @@ class BackupChainTest(Served):
         self.assert_fails(self.restore("c"), "backups/a: the backup is damaged")
         os.unlink(self.path("backups/b"))
         self.assert_fails(self.restore("c"), "backups/b: is missing")
-        self.assertEqual((os.listdir(self.path("drill")), self.backups()), ([], ["a", "c"]))
+        self.assertEqual((os.listdir(self.path("drill")), self.backups()), (["unfinished"], ["a", "c"]))
 
     def flip(self, name):
         with open(self.path(name), "r+b") as file:

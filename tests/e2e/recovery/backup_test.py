@@ -144,7 +144,7 @@ class BackupTest(Served):
         self.cert("key", self.path("store.key"))
         self.bad(78, "another key", "--restore=" + file, private)
         os.rename(self.path("kept.key"), self.path("store.key"))
-        self.assertEqual(os.listdir(self.path("store")), [])
+        self.assertEqual(os.listdir(self.path("store")), ["unfinished"])
         self.offline("--restore=" + file, private)
 
     @needs("root")

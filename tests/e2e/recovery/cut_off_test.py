@@ -327,10 +327,12 @@ class Node(CutOff):
         far = self.far
         self.assertEqual(self.lane(), "MATCH")
         far.stop()
-        shutil.copy(far.path("store/data.mdb"), self.path("before"))
+        before = {name: read(far.path("store/" + name)) for name in ("data.mdb", "clock")}
         erased = self.serve(far).desk.does("Enrolment.DeleteSubject", subject_id="bea").receipt
         far.kill()
-        shutil.copy(self.path("before"), far.path("store/data.mdb"))
+        for name, content in before.items():
+            with open(far.path("store/" + name), "wb") as file:
+                file.write(content)
         self.line.cut()
         passed = far.start().lane.verify("fay", face("fay")).receipt
         self.assertLessEqual(passed.sequence, erased.sequence)

@@ -50,7 +50,7 @@ class DumpTest(Served):
         done = self.biomatchd(*arguments)
         self.assertEqual(done.returncode, status, done.stdout + done.stderr)
         self.assertIn(text, done.stderr)
-        self.assertEqual(os.listdir(self.path("store")), [])
+        self.assertEqual(os.listdir(self.path("store")), ["unfinished"])
 
     def dump(self, name="dump"):
         return self.offline("--dump=" + self.path(name), "--key=" + self.path("archive.pub"))
@@ -209,7 +209,7 @@ class DumpTest(Served):
         done = self.biomatchd(*self.load("model"))
         self.assertNotEqual(done.returncode, 0)
         self.assertIn("another model", done.stderr)
-        self.assertEqual(os.listdir(self.path("store")), [])
+        self.assertEqual(os.listdir(self.path("store")), ["unfinished"])
         self.offline(*self.load())
 
     def keep(self, name, data):

@@ -154,7 +154,7 @@ class Recovery(Restored):
         shutil.copy(self.path("copy"), self.path("store/data.mdb"))
         self.begin()
         self.assertEqual(len(self.do("ListCases").cases), 1)
-        self.assertEqual(self.replay("lost", "--from=-1h")["subjects"], 1)
+        self.assertEqual(self.replay("lost")["subjects"], 1)
         self.assertEqual((len(self.do("ListCases").cases), self.stored()), (0, "ada/1 bea/1"))
 
         good = {"receipt": {"sequence": 1, "hash": bytes(32)}, "action": 1, "earliest": {"seconds": 1}, "latest": {"seconds": 1}, "galleries": ["people"]}

@@ -1,7 +1,10 @@
 #!build/venv/bin/python3 -B
 # Build: release
-"""After a restore or a load, no stored face decides anything until the erasures are replayed, or the operator closes the matter."""
+"""After a restore, a load or a copied file, no stored face decides anything until the erasures are replayed, or the operator closes the matter."""
 import os
+import shutil
+import signal
+import subprocess
 import unittest
 
 import grpc
@@ -11,7 +14,7 @@ import support  # noqa: F401
 from casework import FAY, Officer
 from country import Country
 from guarded import THROUGH, Scene, send
-from harness import ROOT, Folder, wait_for
+from harness import BUILD, ROOT, WAIT, Folder, wait_for
 from messages import common, enrolment
 from refusals import PURPOSE, SEARCH, Refusals
 from replicas import Pair
@@ -87,6 +90,58 @@ class OneDaemonTest(Refusals):
         self.assertEqual(self.ask(self.daemon, *replay), 0)
         self.verify("NO_REFERENCE", self.holder)
         self.verify("MATCH", self.third, subject_id="stays")
+
+    def test_a_copied_file_counts_as_restored(self):
+        """A crash does not, and neither does a power cut that takes the last writes of the file `clock`."""
+        self.put(self.holder)
+        self.daemon.stop()
+        for name in "data.mdb", "clock":
+            shutil.copy(self.path("store/" + name), self.dir)
+        self.open_again()
+        for is_power_cut in False, True:
+            self.put(self.unused.pop(), subject_id="new%d" % is_power_cut)
+            self.daemon.stop(signal.SIGKILL)
+            if is_power_cut:
+                shutil.copy(self.path("clock"), self.path("store"))
+            self.open_again()
+            self.verify("MATCH", self.holder)
+        self.expect("DONE", "DeleteSubject", "all")
+        self.assertEqual(self.ask(self.daemon, "audit", "export", self.path("lost"), "--purpose=office"), 0)
+        self.daemon.stop()
+        shutil.copy(self.path("data.mdb"), self.path("store"))
+        for noticed in 1, 0:
+            self.open_again()
+            self.assertEqual(self.daemon.events("store_went_back"), noticed)
+            self.verify(DUE, self.holder)
+            self.daemon.stop()
+        self.open_again()
+        done = self.ask_for(self.daemon, "audit", "replay", self.path("lost"), "--public-key=" + self.path("audit.pem"), "--purpose=all")
+        self.assertRegex(done.stdout, "(?s)not repeated.*of subjects: 1")
+        self.verify("NO_REFERENCE", self.holder)
+
+    def test_no_empty_store_replaces_an_unfinished_one(self):
+        self.put(self.holder)
+        self.save()
+        self.save("dump")
+        os.mkfifo(self.path("endless"))
+        key = "--key=" + self.path("backup.key")
+        for option, file, how in ("--load", "dump", signal.SIGKILL), ("--load", "dump", signal.SIGTERM), ("--restore", "backup", None):
+            self.daemon.stop()
+            os.unlink(self.path("store/data.mdb"))
+            if how:
+                with subprocess.Popen([BUILD + "/biomatchd", "--config", self.path("biomatchd.yaml"), option, self.path("endless"), key]) as command:
+                    wait_for(lambda: os.path.exists(self.path("store/restore.new/data.mdb")), "the command to begin")
+                    command.send_signal(how)
+                    command.wait(WAIT)
+            else:
+                self.assertEqual(self.biomatchd(option, self.path("policy.yaml"), key).returncode, 74)
+            for words in (), ("--check-config",), ("--create-store",):
+                done = self.biomatchd(*words)
+                self.assertEqual((done.returncode, "biomatchd %s has not finished" % option in done.stderr), (78, True), done.stderr)
+            self.offline(option, self.path(file), key)
+            self.assertEqual({"unfinished", "restore.new"} & set(os.listdir(self.path("store"))), set())
+            self.open_again()
+            self.assertEqual(self.daemon.events("store_went_back"), 0)
 
     def test_every_call_with_a_face(self):
         self.photograph = self.capture = FAY

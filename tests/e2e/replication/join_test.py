@@ -109,6 +109,22 @@ class JoinTest(Join):
         self.assertEqual(self.postgres.ask("SELECT name FROM biomatch.node"), "hall-1")
         self.assertEqual([b.biomatchd(option).returncode for option in ("--join=localhost:1", "--cert=a.pem")], [64, 64])
 
+    def test_a_node_with_a_copied_file_catches_up(self):
+        a, b = self.bring_up(2)
+        self.arrive(b)
+        b.stop()
+        shutil.copy(b.path("store/data.mdb"), self.path("copy"))
+        self.serve(b)
+        self.arrive(b)
+        self.stored(b)
+        b.stop()
+        shutil.copy(self.path("copy"), b.path("store/data.mdb"))
+        self.serve(b)
+        self.assertEqual(b.daemon.events("store_went_back"), 1)
+        self.arrive(b)
+        wait_for(lambda: self.arrivals(a) == self.arrivals(b) == "222", "all entries of the node")
+        self.assertEqual([node.daemon.metrics()["biomatch_replay_awaited"] for node in (a, b)], [0, 0])
+
     def test_all_nodes_start_from_one_backup_after_an_archive(self):
         a, b = self.bring_up(2)
         self.arrive(b)

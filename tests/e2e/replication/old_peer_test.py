@@ -92,12 +92,12 @@ class OldPeerTest(Pair):
     def test_an_old_standby_stops_no_working_leader(self) -> None:
         """Not even one whose store went back."""
         self.a.stop()
-        shutil.copy(self.a.path("store/data.mdb"), self.path("snapshot"))
+        shutil.copytree(self.a.path("store"), self.path("snapshot"))
         self.enrol(self.a.start(), "lost")
         self.in_step()
         self.b.stop()
         self.a.stop()
-        shutil.copy(self.path("snapshot"), self.a.path("store/data.mdb"))
+        shutil.copytree(self.path("snapshot"), self.a.path("store"), dirs_exist_ok=True)
         self.a.start()
         self.logs(self.a, "peer_too_old", self.age(self.b))
         self.logs(self.b, "standby_disconnected", "PEER_TOO_OLD")

@@ -36,6 +36,7 @@ class WentBackTest(Pair):
         site.start()
 
     def revert(self, site: Site) -> None:
+        """Nothing on the machine knows of the later changes, as after a snapshot of all its disks."""
         self.lose(site)
         shutil.copy(self.path("snapshot"), site.path("store/data.mdb"))
 
@@ -127,6 +128,40 @@ class WentBackTest(Pair):
         # An empty store went back, too.
         self.lose(self.a)
         self.is_stopped(self.a.start(), DIVERGED)
+
+    def put_file_back(self, site: Site) -> None:
+        site.stop()
+        shutil.copy(self.path("snapshot"), site.path("store/data.mdb"))
+
+    def test_a_copied_file_does_not_lead_alone(self) -> None:
+        self.in_step()
+        self.snapshot(self.a)
+        self.delete(self.a, "first", "erasure")
+        self.in_step()
+        self.b.kill()
+        self.put_file_back(self.a)
+        self.is_stopped(self.a.start(), "the peer may have more")
+        self.b.start()
+        self.is_stopped(self.a, "the peer has 1 change more")
+
+    def test_a_standby_with_a_copied_file_catches_up(self) -> None:
+        """Until then it does not answer, although the copy remembers a recent contact."""
+        self.in_step()
+        self.b.stop()
+        shutil.copy(self.b.path("store/data.mdb"), self.path("snapshot"))
+        self.b.start()
+        self.delete(self.a, "first", "erasure")
+        self.in_step()
+        self.a.kill()
+        self.put_file_back(self.b)
+        self.b.start()
+        wait_for(lambda: self.b.daemon.events("standby_disconnected"), "the standby to miss its leader")
+        self.assertEqual(told(self.fails(self.holds, self.b, "first"))[0], "STANDBY_STALE")
+        self.assertEqual(self.b.daemon.metrics()["biomatch_replay_awaited"], 0)
+        self.a.start()
+        self.in_step()
+        self.assertFalse(self.holds(self.b, "first"))
+        self.assertEqual(self.b.daemon.metrics()["biomatch_replay_awaited"], 0)
 
     def test_a_copy_of_the_promoted_store_has_written_more(self) -> None:
         self.fail_over()
