@@ -19,21 +19,16 @@ struct conversion *conversion_new(void)
 	return calloc(1, sizeof(struct conversion));
 }
 
-/* A standby makes its pass once it leads. */
+/* A standby makes its pass once it leads, and a new node once the log has brought it a case. */
 static bool conversion_is_due(void *ctx, struct db_txn *txn)
 {
 	const struct service *service = ctx;
 	char id[CASE_ID_LEN + 1] = "";
 	bool is_held;
 
-	if (atomic_load(&service->conversion->is_over) ||
-	    writer_may_change(service->options.writer))
-		return false;
-	if (case_next(txn, CASES_ALL, id, &is_held))
-		return true;
-	if (!txn->error)
-		atomic_store(&service->conversion->is_over, true);
-	return false;
+	return !atomic_load(&service->conversion->is_over) &&
+	       !writer_may_change(service->options.writer) &&
+	       case_next(txn, CASES_ALL, id, &is_held);
 }
 
 static bool conversion_wants(const void *ctx, const Biomatch__V1__Case *message)
