@@ -4,6 +4,7 @@
 import json
 import os
 import shutil
+import signal
 import unittest
 
 import support  # noqa: F401
@@ -67,7 +68,8 @@ class Recovery(unittest.TestCase):
         printed += one.run(found[1:4])
         wait_for(lambda: not two.knows("K1"), "the erasure on the standby")
 
-        one.shell(LOSS)
+        os.kill(int(read(one.path("pid"))), signal.SIGKILL)  # A lost machine hands nothing over.
+        one.shell("rm -r /var/lib/biomatchd/*")
         two.shell("sed -i 's/localhost:[0-9]*/two.example:8443/' ~/.config/biomatch/profiles.yaml")
         printed += two.run(found[4:6])
         two.shell("biomatch enrol residents K4 document.jpg --site=marked-encounter --purpose=migration")
