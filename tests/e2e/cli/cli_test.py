@@ -14,6 +14,7 @@ from PIL import Image
 import support  # noqa: F401
 from harness import BUILD, ROOT, WAIT, help_of, moved_clock, needs, run, wait_for
 from served import GROUP, PEOPLE, Served, picture, read
+from sharing import own_daemon, shares_daemon
 
 
 def biomatch(*command):
@@ -74,6 +75,7 @@ class HelpTest(unittest.TestCase):
             self.assertIn(said, done.stderr)
 
 
+@shares_daemon
 class ConnectionTest(Served):
     workers = 1
 
@@ -123,6 +125,7 @@ class ConnectionTest(Served):
         self.assertRegex(run("openssl", "x509", "-noout", "-subject", "-in", self.path("pki/lane.pem")).stdout, "CN ?= ?hall/lane/1")
 
 
+@shares_daemon
 class AnnotateTest(Served):
     workers = 1
 
@@ -151,6 +154,7 @@ class AnnotateTest(Served):
         self.assertNotEqual(self.colours("match.png")[0], self.colours("no.png")[0])
         self.assertGreater(self.colours("both.png")[2][0], 1.5 * self.colours("match.png")[2][0])
 
+    @own_daemon
     def test_pipes(self):
         """The picture is read for the call, and again for the drawing."""
         os.mkfifo(self.path("fifo"))
@@ -162,6 +166,7 @@ class AnnotateTest(Served):
         self.assertIn("Is a directory", self.asks("analyse", self.dir).stderr)
         self.assertIn("scale it down", self.asks("analyse", "/dev/zero").stderr)
 
+    @own_daemon
     def test_the_daemon_waits_for_no_pipe(self):
         for name in ("pki/server.pem", "policy.yaml"):
             os.mkfifo(self.path("fifo"))

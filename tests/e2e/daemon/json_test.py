@@ -23,6 +23,7 @@ from json_calls import MESSAGES, TYPE, UNARY, Json, JsonServed, image
 from messages import audit, matching
 from scans import scan
 from served import ADMIN, ENROLMENT, MATCHING, PEOPLE, POLICY, picture, read, told
+from sharing import own_daemon, shares_daemon
 from shipped import pages
 
 VERIFY, HEALTH = MATCHING + "Verify", "/grpc.health.v1.Health/Check"
@@ -70,6 +71,7 @@ class Calls(JsonServed):
         self.assertEqual(self.daemon.stop(), 0, self.daemon.log())
 
 
+@shares_daemon
 class ClientsTest(Calls):
     policy = POLICY + "  - {name: trial, legal_basis: test, classes: [lane], operations: [compare], pictures: files, target_fmr: 0.001, priority: lane}\n"
 
@@ -136,6 +138,7 @@ class ClientsTest(Calls):
         scans = {"probe": image(scan(self.ada[0], "TIFF")), "reference": image(scan(self.ada[1], "BMP"))}
         self.assertEqual(self.post(MATCHING + "Compare", {"purpose": "gate", **scans}).json().get("decision"), "DECISION_MATCH")
 
+    @own_daemon
     def test_policy_audit_and_a_large_answer(self) -> None:
         self.assertEqual(self.post(ENROLMENT + "GetSubject", ADA, "admin").status_code, 403)
         with self.assertRaises(requests.ConnectionError):
@@ -177,6 +180,7 @@ class ClientsTest(Calls):
         self.assertEqual(sock.recv(9)[3], 4, "HTTP/2 without ALPN gets SETTINGS")
         sock.close()
 
+    @own_daemon
     def test_a_call_counts_until_its_answer_and_survives_a_shutdown(self) -> None:
         self.lane.enrol("ada", picture(self.ada[0]))
         worker, = self.daemon.workers()

@@ -17,6 +17,7 @@ from facefirst import MATCH, Walk, outcome
 from harness import BUILD, ROOT, Place, needs, new_pack, run
 from messages import analysis, common, enrolment, matching
 from served import ANALYSIS, ENROLMENT, MATCHING, POLICY, Client, Served, dg2, picture, read, tlv
+from sharing import own_daemon, shares_daemon
 from shots import anew, cut, decoded, encoded, padded
 
 PURPOSE = """  - {name: %s, legal_basis: test, classes: [lane], operations: [verify, compare, identify, enrol, analyse, walk], galleries: [people],
@@ -40,6 +41,7 @@ def doctor(place: Place, configuration: str) -> str:
     return run(BUILD + "/biomatch", "doctor", "--config", place.path("doctor.yaml")).stdout
 
 
+@shares_daemon
 class HabitsTest(Served):
     workers = 1
     policy = POLICY + "".join(PURPOSE % each for each in PURPOSES.items())
@@ -73,6 +75,7 @@ class HabitsTest(Served):
         close = decoded(cut(self.good, self.look(self.good).faces[0].box, 1.2))
         self.assertTrue(self.look(encoded(padded(close, [150] * 4))).liveness.too_close)
 
+    @own_daemon
     def test_a_bezel_and_a_white_wall_are_part_of_the_scene(self) -> None:
         image = decoded(self.good)
         image.thumbnail((500, 500))
@@ -97,6 +100,7 @@ class HabitsTest(Served):
             self.assertEqual(answer.decision, MATCH, (purpose, damage, at))
             self.assertLessEqual({(one.reason, one.damage) for one in answer.probe.frames if not one.unread}, {(0, ""), (common.REASON_NO_FACE, damage)})
 
+    @own_daemon
     def test_every_call_skips_and_counts_them(self) -> None:
         def capture() -> Any:
             return frames(self.torn, b"", anew(self.good))

@@ -20,6 +20,7 @@ from guarded import send
 from harness import DATA
 from messages import common, enrolment
 from served import POLICY, Client, picture, read
+from sharing import shares_daemon
 
 PURPOSE = "  - {name: %s, legal_basis: test, classes: [lane], operations: [analyse, enrol], galleries: [people], priority: lane, %s}\n"
 SITTER = os.path.join(DATA, "faces/london/%s/%s_neutral.jpg")
@@ -44,6 +45,7 @@ def widened(photo, size, at):
     return frame
 
 
+@shares_daemon
 class CuttingTest(Lanes):
     workers = 1
     policy = (POLICY + PURPOSE % ("card", "pictures: files, portrait: true, max_frames: 2, keep_image: true")

@@ -11,6 +11,7 @@ import support  # noqa: F401
 from harness import FETCHED, PACK, WAIT, wait_for
 from messages import common, enrolment, matching
 from served import GROUP, MATCHING, PEOPLE, POLICY, Served, pack_with, picture, png, read
+from sharing import own_daemon, shares_daemon
 from shots import blurred, darkened, masked
 
 INVALID = grpc.StatusCode.INVALID_ARGUMENT
@@ -51,6 +52,7 @@ def told(answer):
     return [(frame.reason, bool(frame.weight)) for frame in answer.probe.frames]
 
 
+@shares_daemon
 class FramesTest(Served):
     workers = 2
     policy = FRAMES
@@ -116,6 +118,7 @@ class FramesTest(Served):
         self.assertEqual(self.lane.verify("ada", probe, purpose="alone").reason, common.REASON_SEVERAL_FACES)
         self.assertEqual(self.lane.verify("ada", frames(png(200, 200), read(GROUP))).reason, common.REASON_SEVERAL_FACES)
 
+    @own_daemon
     def test_spoilt_frames_are_no_attack(self):
         """At a threshold that hardly any picture meets, a usable face is an attack, and a spoilt one gets its hint."""
         good = self.strangers[6]
@@ -128,6 +131,7 @@ class FramesTest(Served):
         for spoilt in darkened(self.ada[0], 0.2), blurred(self.ada[0], 0.015):
             self.assertEqual(self.lane.verify("ada", frames(spoilt, self.ada[0]), purpose="live").decision, common.DECISION_MATCH)
 
+    @own_daemon
     def test_liveness_is_judged_once(self):
         """By the mean of the log odds. A frame that does not look live by itself is no part of the template."""
         def judged(threshold, *pictures):
@@ -154,6 +158,7 @@ class FramesTest(Served):
         self.assertEqual((answer.outcome, answer.reason),
                          (enrolment.ENROL_OUTCOME_REFER, common.REASON_FRAMES_DIFFER))
 
+    @own_daemon
     def test_presented(self):
         """A live face does not vouch for a presented one of somebody else."""
         shown = read(os.path.join(PEOPLE, "june/01.jpg"))
@@ -177,6 +182,7 @@ class FramesTest(Served):
         large = self.ada[0] + bytes((25 << 20) + 1 - len(self.ada[0]))
         self.refused(INVALID, "IMAGE_TOO_LARGE", "probe.frames.frames[1]", verify, "ada", frames(large, large))
 
+    @own_daemon
     def test_strictness(self):
         """Attempts of both sides multiply; a search counts them with the references. Thresholds depend on how
         recognisable the pictures are, so they are all of one."""

@@ -11,6 +11,7 @@ from facefirst import MATCH, NO_MATCH, REFER, Lanes, Walk, outcome, tableau
 from harness import BUILD, run
 from messages import analysis, common, enrolment, matching
 from served import ANALYSIS, ENROLMENT, MATCHING, POLICY, Client, picture
+from sharing import own_daemon, shares_daemon
 
 PURPOSE = ("  - {name: %s, legal_basis: test, classes: [lane], operations: [verify, compare, enrol, analyse], pictures: files,\n"
            "     galleries: [people], priority: lane,\n"
@@ -23,6 +24,7 @@ LEFT, RIGHT = {"right": 0.5}, {"left": 0.5}
 REQUESTS = itertools.count()
 
 
+@shares_daemon
 class MainFaceTest(Lanes):
     workers = 1
     policy = POLICY + PURPOSE % ("kept", "keep_image: true") + PURPOSE % ("alone", "one_face: true") + WALK + ESTATE % "{right: 0.5}"
@@ -68,6 +70,7 @@ class MainFaceTest(Lanes):
         self.assertEqual(self.answers(car, region=LEFT), ({0}, {MATCH}))
         self.assertEqual(self.answers(car, "kept", region=LEFT), ({0, SEVERAL}, {MATCH}))
 
+    @own_daemon
     def test_invalid_regions(self):
         for region in ({"left": 100, "right": 500}, {"left": 0.6, "right": 0.4}, {"top": -0.1}, {"bottom": float("nan")}):
             self.refused(grpc.StatusCode.INVALID_ARGUMENT, "INVALID_ARGUMENT", "probe", self.lane.verify, "bea",
@@ -78,6 +81,7 @@ class MainFaceTest(Lanes):
             self.assertEqual((done.returncode, "shares of the picture" in done.stderr), (78, True), done.stderr)
         self.write("policy.yaml", self.policy)
 
+    @own_daemon
     def test_small_faces_beside_others(self):
         def group(people):
             return tableau(*((data, 340, 300 + 480 * at, 1500) for at, data in enumerate(people)), size=(4032, 3024))

@@ -7,11 +7,13 @@ import grpc
 import support  # noqa: F401
 from messages import analysis, common, enrolment, matching
 from served import ANALYSIS, ENROLMENT, MATCHING, POLICY, Served, picture
+from sharing import own_daemon, shares_daemon
 
 FAILED, DENIED = grpc.StatusCode.FAILED_PRECONDITION, grpc.StatusCode.PERMISSION_DENIED
 PURPOSE = POLICY[POLICY.index("  - name: gate"):POLICY.index("  - name: office")]
 
 
+@shares_daemon
 class MinQualityTest(Served):
     """ada's first picture is tilted by 45 degrees (POSE_ROLL 51), her second by 13 (95)."""
 
@@ -85,6 +87,7 @@ class MinQualityTest(Served):
         self.assertIn("POSE_ROLL falls short of 90", caught.exception.details())
         ask(*extract, self.ada[1])
 
+    @own_daemon
     def test_frames(self):
         """A tilted frame is left out; only where no other is good does it decide."""
         def frames(*pictures):

@@ -10,6 +10,7 @@ import support  # noqa: F401
 from harness import FETCHED, PACK, run, BUILD
 from messages import analysis, audit, common, enrolment, matching
 from served import ANALYSIS, ENROLMENT, MATCHING, PEOPLE, POLICY, Client, Served, picture, read
+from sharing import own_daemon, shares_daemon
 from shots import cut
 
 FAILED, DENIED = grpc.StatusCode.FAILED_PRECONDITION, grpc.StatusCode.PERMISSION_DENIED
@@ -22,6 +23,7 @@ def purpose(name, pad, threshold, raw="true"):
                                                                   "    pad_threshold: %s" % (raw, pad, threshold))
 
 
+@shares_daemon
 class PadTest(Served):
     """The model takes ada's first picture for live (0.97), and june's for presented (0.05)."""
 
@@ -87,6 +89,7 @@ class PadTest(Served):
         self.assertEqual(answer.decision, common.DECISION_MATCH)
         self.assertTrue(0.01 < answer.probe.liveness.raw.score < 0.5)
 
+    @own_daemon
     def test_refer(self):
         self.suspects(self.verify("refers", "june", self.shown))
         self.suspects(self.compare("refers", self.shown, self.live))
@@ -122,6 +125,7 @@ class PadTest(Served):
         for name in ("refers", "rejects", "lenient"):
             self.refused(DENIED, "PURPOSE_DENIED", "probe", self.lane.verify, "june", template, purpose=name)
 
+    @own_daemon
     def test_record(self):
         answers = [self.verify("records", "ada", self.live), self.verify("records", "june", self.shown)]
         self.assertEqual([(a.decision, a.probe.liveness.live) for a in answers],
@@ -138,6 +142,7 @@ class PadTest(Served):
         self.assertEqual([(e.outcome, e.liveness.score > 0.5) for e in self.entries()][:3],
                          [("MATCH", True), ("MATCH", False), ("MATCH", False)])
 
+    @own_daemon
     def test_no_room(self):
         close = cut(self.live, self.analyse("gate", self.live).report.faces[0].box, 1.1)
         for name in ("refers", "rejects"):
@@ -159,6 +164,7 @@ class PadTest(Served):
         entries = map(audit.AuditEntry.FromString, audit.AuditExport.FromString(read(self.path("export"))).entries)
         return [entry for entry in entries if entry.HasField("liveness")]
 
+    @own_daemon
     def test_audit(self):
         self.verify("refers", "ada", self.live)
         self.verify("refers", "june", self.shown)

@@ -10,6 +10,7 @@ from country import Country
 from harness import ROOT
 from messages import common, matching
 from served import MATCHING, POLICY, Served, dg2, picture, tlv
+from sharing import own_daemon, shares_daemon
 
 PURPOSE = """  - {name: kiosk, legal_basis: test, classes: [lane], operations: [verify_document], pictures: files, priority: lane, target_fmr: 0.001,
      min_age: 7, max_reference_age: {0: 2y, 18: 10y}}
@@ -38,6 +39,7 @@ def aged(years, rest="0101"):
     return "%02d%s" % ((YEAR - years) % 100, rest)
 
 
+@shares_daemon
 class PapersTest(Served):
     workers = 1
     policy = POLICY + PURPOSE
@@ -91,6 +93,7 @@ class PapersTest(Served):
         self.assertEqual(self.ask(passport(aged(30)), signed=passport(aged(4)), age={"years": 4}).face.reason, UNDER_AGE)
         self.assertEqual(self.ask(passport(aged(4)), state=Country(self.path("unknown"), "CN")).face.reason, UNDER_AGE)
 
+    @own_daemon
     def test_birth_is_not_kept(self):
         self.assertEqual(self.ask(passport(aged(4, "0317"))).face.reason, UNDER_AGE)
         kept = (self.daemon.log() + self.daemon.page("/metrics")[1]).encode()

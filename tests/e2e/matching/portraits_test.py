@@ -17,6 +17,7 @@ from facefirst import saved
 from harness import DATA, ROOT
 from messages import analysis, common, matching
 from served import ANALYSIS, MATCHING, POLICY, Served, picture
+from sharing import shares_daemon
 
 FACES = os.path.join(DATA, "faces")
 LIGHT = {common.QUALITY_COMPONENT_UNDER_EXPOSURE, common.QUALITY_COMPONENT_DYNAMIC_RANGE, common.QUALITY_COMPONENT_NATURAL_COLOUR}
@@ -25,6 +26,7 @@ BACKGROUND = common.QUALITY_COMPONENT_BACKGROUND_UNIFORMITY
 PROFILES = {"George_Clooney_0002": 1, "Coco_dEste_0001": 1, "Allan_Houston_0001": -1, "Franz_Muentefering_0003": -1}
 
 
+@shares_daemon
 class PortraitsTest(Served):
     workers = 1
     policy = POLICY + "  - {name: photo, legal_basis: test, classes: [lane], operations: [compare, analyse], pictures: files, priority: lane,\n" \
