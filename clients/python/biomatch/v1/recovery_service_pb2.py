@@ -15,7 +15,7 @@ from biomatch.v1 import common_pb2 as biomatch_dot_v1_dot_common__pb2
 from google.protobuf import timestamp_pb2 as google_dot_protobuf_dot_timestamp__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\"biomatch/v1/recovery_service.proto\x12\x0b\x62iomatch.v1\x1a\x18\x62iomatch/v1/common.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"]\n\x13ListRestoresRequest\x12\x0f\n\x07purpose\x18\x01 \x01(\t\x12\r\n\x05\x66irst\x18\x02 \x01(\x04\x12&\n\x08receipts\x18\x03 \x03(\x0b\x32\x14.biomatch.v1.Receipt\"\xd6\x01\n\x14ListRestoresResponse\x12\x0f\n\x07\x65ntries\x18\x01 \x03(\x0c\x12\x0c\n\x04next\x18\x02 \x01(\x04\x12\x14\n\x0chas_receipts\x18\x03 \x01(\x0c\x12\x1b\n\x13repeats_protections\x18\x04 \x01(\x08\x12\x15\n\rawaits_replay\x18\x05 \x01(\x08\x12.\n\nlost_since\x18\x06 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12%\n\x07receipt\x18\x0f \x01(\x0b\x32\x14.biomatch.v1.Receipt\"_\n\x15\x46indPseudonymsRequest\x12\x0f\n\x07purpose\x18\x01 \x01(\t\x12\x0f\n\x07gallery\x18\x02 \x01(\t\x12\x10\n\x08prefixes\x18\x03 \x01(\x0c\x12\x12\n\npage_token\x18\x04 \x01(\x0c\"3\n\x0e\x46oundPseudonym\x12\x11\n\tpseudonym\x18\x01 \x01(\x0c\x12\x0e\n\x06handle\x18\x02 \x01(\x0c\"C\n\x0eRecoveryHandle\x12\x0f\n\x07gallery\x18\x01 \x01(\t\x12\x12\n\nsubject_id\x18\x02 \x01(\t\x12\x0c\n\x04item\x18\x03 \x01(\t\"\x84\x01\n\x16\x46indPseudonymsResponse\x12*\n\x05\x66ound\x18\x01 \x03(\x0b\x32\x1b.biomatch.v1.FoundPseudonym\x12\x17\n\x0fnext_page_token\x18\x02 \x01(\x0c\x12%\n\x07receipt\x18\x0f \x01(\x0b\x32\x14.biomatch.v1.Receipt\"\x84\x03\n\tLostEntry\x12%\n\x07receipt\x18\x01 \x01(\x0b\x32\x14.biomatch.v1.Receipt\x12\'\n\x06\x61\x63tion\x18\x02 \x01(\x0e\x32\x17.biomatch.v1.LostAction\x12,\n\x08\x65\x61rliest\x18\x03 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12*\n\x06latest\x18\x04 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x11\n\tgalleries\x18\x05 \x03(\t\x12\x0f\n\x07subject\x18\x06 \x01(\x0c\x12\x11\n\tencounter\x18\x07 \x01(\x0c\x12\x16\n\x0enamed_subjects\x18\x08 \x03(\x0c\x12\x16\n\x0eleft_galleries\x18\t \x03(\t\x12\x0e\n\x06\x65rased\x18\n \x01(\r\x12\x0f\n\x07is_kept\x18\x0b \x01(\x08\x12\x0e\n\x06record\x18\x0c \x01(\x0c\x12\x0e\n\x06sealed\x18\r \x01(\t\x12\x15\n\rsubject_stays\x18\x0e \x01(\x08\x12\x0e\n\x06matter\x18\x0f \x01(\x0c\"\xd6\x01\n\x15RepeatErasuresRequest\x12\x0f\n\x07purpose\x18\x01 \x01(\t\x12\'\n\x07\x65ntries\x18\x02 \x03(\x0b\x32\x16.biomatch.v1.LostEntry\x12\x0f\n\x07handles\x18\x03 \x03(\x0c\x12\x15\n\rrestore_entry\x18\x04 \x01(\x04\x12\x0f\n\x07\x64ry_run\x18\x05 \x01(\x08\x12#\n\x03\x65nd\x18\x06 \x01(\x0e\x32\x16.biomatch.v1.ReplayEnd\x12%\n\x04part\x18\x07 \x01(\x0e\x32\x17.biomatch.v1.ReplayPart\"\x96\x01\n\x0cRecoveryTask\x12+\n\x04kind\x18\x01 \x01(\x0e\x32\x1d.biomatch.v1.RecoveryTaskKind\x12\r\n\x05\x65ntry\x18\x02 \x01(\x04\x12\x0f\n\x07gallery\x18\x03 \x01(\t\x12\x11\n\tpseudonym\x18\x04 \x01(\x0c\x12\x12\n\nsubject_id\x18\x05 \x01(\t\x12\x12\n\nprotection\x18\x06 \x01(\t\"\xe9\x01\n\x16RepeatErasuresResponse\x12\x12\n\nencounters\x18\x01 \x01(\r\x12\x10\n\x08subjects\x18\x02 \x01(\r\x12\x11\n\tgalleries\x18\x03 \x01(\r\x12(\n\x05tasks\x18\x04 \x03(\x0b\x32\x19.biomatch.v1.RecoveryTask\x12\x13\n\x0bprotections\x18\x05 \x01(\r\x12\r\n\x05holds\x18\x06 \x01(\r\x12\x10\n\x08releases\x18\x07 \x01(\r\x12\x0f\n\x07\x65xpired\x18\x08 \x01(\x04\x12%\n\x07receipt\x18\x0f \x01(\x0b\x32\x14.biomatch.v1.Receipt*\xeb\x01\n\nLostAction\x12\x1b\n\x17LOST_ACTION_UNSPECIFIED\x10\x00\x12\x15\n\x11LOST_ACTION_ERASE\x10\x01\x12\x14\n\x10LOST_ACTION_MOVE\x10\x02\x12\x15\n\x11LOST_ACTION_PLACE\x10\x03\x12\x14\n\x10LOST_ACTION_HOLD\x10\x04\x12\x17\n\x13LOST_ACTION_RELEASE\x10\x05\x12\x1a\n\x16LOST_ACTION_DEACTIVATE\x10\x06\x12\x18\n\x14LOST_ACTION_ACTIVATE\x10\x07\x12\x17\n\x13LOST_ACTION_PROTECT\x10\x08*Z\n\nReplayPart\x12\x1b\n\x17REPLAY_PART_UNSPECIFIED\x10\x00\x12\x18\n\x14REPLAY_PART_RELEASES\x10\x01\x12\x15\n\x11REPLAY_PART_HOLDS\x10\x02*Y\n\tReplayEnd\x12\x1a\n\x16REPLAY_END_UNSPECIFIED\x10\x00\x12\x17\n\x13REPLAY_END_COMPLETE\x10\x01\x12\x17\n\x13REPLAY_END_DECLARED\x10\x02*\x82\x02\n\x10RecoveryTaskKind\x12\"\n\x1eRECOVERY_TASK_KIND_UNSPECIFIED\x10\x00\x12 \n\x1cRECOVERY_TASK_KIND_HOLD_LOST\x10\x01\x12#\n\x1fRECOVERY_TASK_KIND_RELEASE_LOST\x10\x02\x12\x1b\n\x17RECOVERY_TASK_KIND_HELD\x10\x03\x12\x1e\n\x1aRECOVERY_TASK_KIND_UNCLEAR\x10\x04\x12\x1e\n\x1aRECOVERY_TASK_KIND_DAMAGED\x10\x05\x12&\n\"RECOVERY_TASK_KIND_PROTECTION_LOST\x10\x06\x32\x9c\x02\n\x0fRecoveryService\x12S\n\x0cListRestores\x12 .biomatch.v1.ListRestoresRequest\x1a!.biomatch.v1.ListRestoresResponse\x12Y\n\x0e\x46indPseudonyms\x12\".biomatch.v1.FindPseudonymsRequest\x1a#.biomatch.v1.FindPseudonymsResponse\x12Y\n\x0eRepeatErasures\x12\".biomatch.v1.RepeatErasuresRequest\x1a#.biomatch.v1.RepeatErasuresResponseB6Z4git.example.org/biomatchd.git/clients/go/biomatch/v1b\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\"biomatch/v1/recovery_service.proto\x12\x0b\x62iomatch.v1\x1a\x18\x62iomatch/v1/common.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"]\n\x13ListRestoresRequest\x12\x0f\n\x07purpose\x18\x01 \x01(\t\x12\r\n\x05\x66irst\x18\x02 \x01(\x04\x12&\n\x08receipts\x18\x03 \x03(\x0b\x32\x14.biomatch.v1.Receipt\"\xef\x01\n\x14ListRestoresResponse\x12\x0f\n\x07\x65ntries\x18\x01 \x03(\x0c\x12\x0c\n\x04next\x18\x02 \x01(\x04\x12\x14\n\x0chas_receipts\x18\x03 \x01(\x0c\x12\x1b\n\x13repeats_protections\x18\x04 \x01(\x08\x12\x15\n\rawaits_replay\x18\x05 \x01(\x08\x12.\n\nlost_since\x18\x06 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x17\n\x0f\x61\x66ter_promotion\x18\t \x01(\x08\x12%\n\x07receipt\x18\x0f \x01(\x0b\x32\x14.biomatch.v1.Receipt\"_\n\x15\x46indPseudonymsRequest\x12\x0f\n\x07purpose\x18\x01 \x01(\t\x12\x0f\n\x07gallery\x18\x02 \x01(\t\x12\x10\n\x08prefixes\x18\x03 \x01(\x0c\x12\x12\n\npage_token\x18\x04 \x01(\x0c\"3\n\x0e\x46oundPseudonym\x12\x11\n\tpseudonym\x18\x01 \x01(\x0c\x12\x0e\n\x06handle\x18\x02 \x01(\x0c\"C\n\x0eRecoveryHandle\x12\x0f\n\x07gallery\x18\x01 \x01(\t\x12\x12\n\nsubject_id\x18\x02 \x01(\t\x12\x0c\n\x04item\x18\x03 \x01(\t\"\x84\x01\n\x16\x46indPseudonymsResponse\x12*\n\x05\x66ound\x18\x01 \x03(\x0b\x32\x1b.biomatch.v1.FoundPseudonym\x12\x17\n\x0fnext_page_token\x18\x02 \x01(\x0c\x12%\n\x07receipt\x18\x0f \x01(\x0b\x32\x14.biomatch.v1.Receipt\"\x84\x03\n\tLostEntry\x12%\n\x07receipt\x18\x01 \x01(\x0b\x32\x14.biomatch.v1.Receipt\x12\'\n\x06\x61\x63tion\x18\x02 \x01(\x0e\x32\x17.biomatch.v1.LostAction\x12,\n\x08\x65\x61rliest\x18\x03 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12*\n\x06latest\x18\x04 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x11\n\tgalleries\x18\x05 \x03(\t\x12\x0f\n\x07subject\x18\x06 \x01(\x0c\x12\x11\n\tencounter\x18\x07 \x01(\x0c\x12\x16\n\x0enamed_subjects\x18\x08 \x03(\x0c\x12\x16\n\x0eleft_galleries\x18\t \x03(\t\x12\x0e\n\x06\x65rased\x18\n \x01(\r\x12\x0f\n\x07is_kept\x18\x0b \x01(\x08\x12\x0e\n\x06record\x18\x0c \x01(\x0c\x12\x0e\n\x06sealed\x18\r \x01(\t\x12\x15\n\rsubject_stays\x18\x0e \x01(\x08\x12\x0e\n\x06matter\x18\x0f \x01(\x0c\"\xd6\x01\n\x15RepeatErasuresRequest\x12\x0f\n\x07purpose\x18\x01 \x01(\t\x12\'\n\x07\x65ntries\x18\x02 \x03(\x0b\x32\x16.biomatch.v1.LostEntry\x12\x0f\n\x07handles\x18\x03 \x03(\x0c\x12\x15\n\rrestore_entry\x18\x04 \x01(\x04\x12\x0f\n\x07\x64ry_run\x18\x05 \x01(\x08\x12#\n\x03\x65nd\x18\x06 \x01(\x0e\x32\x16.biomatch.v1.ReplayEnd\x12%\n\x04part\x18\x07 \x01(\x0e\x32\x17.biomatch.v1.ReplayPart\"\x96\x01\n\x0cRecoveryTask\x12+\n\x04kind\x18\x01 \x01(\x0e\x32\x1d.biomatch.v1.RecoveryTaskKind\x12\r\n\x05\x65ntry\x18\x02 \x01(\x04\x12\x0f\n\x07gallery\x18\x03 \x01(\t\x12\x11\n\tpseudonym\x18\x04 \x01(\x0c\x12\x12\n\nsubject_id\x18\x05 \x01(\t\x12\x12\n\nprotection\x18\x06 \x01(\t\"\xe9\x01\n\x16RepeatErasuresResponse\x12\x12\n\nencounters\x18\x01 \x01(\r\x12\x10\n\x08subjects\x18\x02 \x01(\r\x12\x11\n\tgalleries\x18\x03 \x01(\r\x12(\n\x05tasks\x18\x04 \x03(\x0b\x32\x19.biomatch.v1.RecoveryTask\x12\x13\n\x0bprotections\x18\x05 \x01(\r\x12\r\n\x05holds\x18\x06 \x01(\r\x12\x10\n\x08releases\x18\x07 \x01(\r\x12\x0f\n\x07\x65xpired\x18\x08 \x01(\x04\x12%\n\x07receipt\x18\x0f \x01(\x0b\x32\x14.biomatch.v1.Receipt*\xeb\x01\n\nLostAction\x12\x1b\n\x17LOST_ACTION_UNSPECIFIED\x10\x00\x12\x15\n\x11LOST_ACTION_ERASE\x10\x01\x12\x14\n\x10LOST_ACTION_MOVE\x10\x02\x12\x15\n\x11LOST_ACTION_PLACE\x10\x03\x12\x14\n\x10LOST_ACTION_HOLD\x10\x04\x12\x17\n\x13LOST_ACTION_RELEASE\x10\x05\x12\x1a\n\x16LOST_ACTION_DEACTIVATE\x10\x06\x12\x18\n\x14LOST_ACTION_ACTIVATE\x10\x07\x12\x17\n\x13LOST_ACTION_PROTECT\x10\x08*Z\n\nReplayPart\x12\x1b\n\x17REPLAY_PART_UNSPECIFIED\x10\x00\x12\x18\n\x14REPLAY_PART_RELEASES\x10\x01\x12\x15\n\x11REPLAY_PART_HOLDS\x10\x02*Y\n\tReplayEnd\x12\x1a\n\x16REPLAY_END_UNSPECIFIED\x10\x00\x12\x17\n\x13REPLAY_END_COMPLETE\x10\x01\x12\x17\n\x13REPLAY_END_DECLARED\x10\x02*\x82\x02\n\x10RecoveryTaskKind\x12\"\n\x1eRECOVERY_TASK_KIND_UNSPECIFIED\x10\x00\x12 \n\x1cRECOVERY_TASK_KIND_HOLD_LOST\x10\x01\x12#\n\x1fRECOVERY_TASK_KIND_RELEASE_LOST\x10\x02\x12\x1b\n\x17RECOVERY_TASK_KIND_HELD\x10\x03\x12\x1e\n\x1aRECOVERY_TASK_KIND_UNCLEAR\x10\x04\x12\x1e\n\x1aRECOVERY_TASK_KIND_DAMAGED\x10\x05\x12&\n\"RECOVERY_TASK_KIND_PROTECTION_LOST\x10\x06\x32\x9c\x02\n\x0fRecoveryService\x12S\n\x0cListRestores\x12 .biomatch.v1.ListRestoresRequest\x1a!.biomatch.v1.ListRestoresResponse\x12Y\n\x0e\x46indPseudonyms\x12\".biomatch.v1.FindPseudonymsRequest\x1a#.biomatch.v1.FindPseudonymsResponse\x12Y\n\x0eRepeatErasures\x12\".biomatch.v1.RepeatErasuresRequest\x1a#.biomatch.v1.RepeatErasuresResponseB6Z4git.example.org/biomatchd.git/clients/go/biomatch/v1b\x06proto3')
 
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, globals())
 _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'biomatch.v1.recovery_service_pb2', globals())
@@ -23,34 +23,34 @@ if _descriptor._USE_C_DESCRIPTORS == False:
 
   DESCRIPTOR._options = None
   DESCRIPTOR._serialized_options = b'Z4git.example.org/biomatchd.git/clients/go/biomatch/v1'
-  _LOSTACTION._serialized_start=1774
-  _LOSTACTION._serialized_end=2009
-  _REPLAYPART._serialized_start=2011
-  _REPLAYPART._serialized_end=2101
-  _REPLAYEND._serialized_start=2103
-  _REPLAYEND._serialized_end=2192
-  _RECOVERYTASKKIND._serialized_start=2195
-  _RECOVERYTASKKIND._serialized_end=2453
+  _LOSTACTION._serialized_start=1799
+  _LOSTACTION._serialized_end=2034
+  _REPLAYPART._serialized_start=2036
+  _REPLAYPART._serialized_end=2126
+  _REPLAYEND._serialized_start=2128
+  _REPLAYEND._serialized_end=2217
+  _RECOVERYTASKKIND._serialized_start=2220
+  _RECOVERYTASKKIND._serialized_end=2478
   _LISTRESTORESREQUEST._serialized_start=110
   _LISTRESTORESREQUEST._serialized_end=203
   _LISTRESTORESRESPONSE._serialized_start=206
-  _LISTRESTORESRESPONSE._serialized_end=420
-  _FINDPSEUDONYMSREQUEST._serialized_start=422
-  _FINDPSEUDONYMSREQUEST._serialized_end=517
-  _FOUNDPSEUDONYM._serialized_start=519
-  _FOUNDPSEUDONYM._serialized_end=570
-  _RECOVERYHANDLE._serialized_start=572
-  _RECOVERYHANDLE._serialized_end=639
-  _FINDPSEUDONYMSRESPONSE._serialized_start=642
-  _FINDPSEUDONYMSRESPONSE._serialized_end=774
-  _LOSTENTRY._serialized_start=777
-  _LOSTENTRY._serialized_end=1165
-  _REPEATERASURESREQUEST._serialized_start=1168
-  _REPEATERASURESREQUEST._serialized_end=1382
-  _RECOVERYTASK._serialized_start=1385
-  _RECOVERYTASK._serialized_end=1535
-  _REPEATERASURESRESPONSE._serialized_start=1538
-  _REPEATERASURESRESPONSE._serialized_end=1771
-  _RECOVERYSERVICE._serialized_start=2456
-  _RECOVERYSERVICE._serialized_end=2740
+  _LISTRESTORESRESPONSE._serialized_end=445
+  _FINDPSEUDONYMSREQUEST._serialized_start=447
+  _FINDPSEUDONYMSREQUEST._serialized_end=542
+  _FOUNDPSEUDONYM._serialized_start=544
+  _FOUNDPSEUDONYM._serialized_end=595
+  _RECOVERYHANDLE._serialized_start=597
+  _RECOVERYHANDLE._serialized_end=664
+  _FINDPSEUDONYMSRESPONSE._serialized_start=667
+  _FINDPSEUDONYMSRESPONSE._serialized_end=799
+  _LOSTENTRY._serialized_start=802
+  _LOSTENTRY._serialized_end=1190
+  _REPEATERASURESREQUEST._serialized_start=1193
+  _REPEATERASURESREQUEST._serialized_end=1407
+  _RECOVERYTASK._serialized_start=1410
+  _RECOVERYTASK._serialized_end=1560
+  _REPEATERASURESRESPONSE._serialized_start=1563
+  _REPEATERASURESRESPONSE._serialized_end=1796
+  _RECOVERYSERVICE._serialized_start=2481
+  _RECOVERYSERVICE._serialized_end=2765
 # @@protoc_insertion_point(module_scope)
