@@ -7,7 +7,10 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/file.h"
+#include "base/stamp.h"
 #include "candidate.h"
+#include "kept_policy.h"
 
 /* From one look at whether a call that waits for a reload is still wanted to the next. */
 #define LOOK_NS 100000000
@@ -192,6 +195,16 @@ static int daemon_reload_part(struct daemon *daemon, const struct reload *reload
 int daemon_reload_policy(struct daemon *daemon, const struct reload *reload)
 {
 	return daemon_reload_part(daemon, reload, RELOAD_POLICY);
+}
+
+void daemon_watch_acceptance(struct daemon *daemon)
+{
+	const uint64_t stamp =
+		stamp_of_path(PATH_IN(daemon->conf->store.path, KEPT_POLICY_ACCEPTED));
+
+	if (stamp && stamp != daemon->kept.accepted && !daemon_has_two_persons(daemon->conf))
+		(void)!daemon_reload_policy(daemon, &(struct reload){0});
+	daemon->kept.accepted = stamp;
 }
 
 void daemon_watch_files(struct daemon *daemon)

@@ -104,6 +104,8 @@ void daemon_answer_dry_run(struct daemon *daemon);
 
 /* Reloads the policy alone, and returns the verdict. A refusal is in the log. */
 int daemon_reload_policy(struct daemon *daemon, const struct reload *reload) BM_MUST_CHECK;
+/* Reloads the policy if --accept-policy has run since the last call. */
+void daemon_watch_acceptance(struct daemon *daemon);
 
 /* Frees the parts. */
 void daemon_forget_reload(struct reload *reload);
@@ -130,8 +132,6 @@ int daemon_check_change(const struct conf *conf, const struct reload *reload,
 			char message[DAEMON_MESSAGE_LEN]) BM_MUST_CHECK;
 /* Keeps the policy in use for the next start, unless it is on disk already. */
 void daemon_save_policy(struct daemon *daemon);
-/* Reloads the policy if --accept-policy has run since the last call. */
-void daemon_watch_acceptance(struct daemon *daemon);
 
 /* start_policy.c, in the order of a start */
 /* The store says which of two packs is in use. Until then, either may support the policy. */

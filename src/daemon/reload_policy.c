@@ -194,16 +194,6 @@ void daemon_save_policy(struct daemon *daemon)
 	free(text);
 }
 
-void daemon_watch_acceptance(struct daemon *daemon)
-{
-	const uint64_t stamp =
-		stamp_of_path(PATH_IN(daemon->conf->store.path, KEPT_POLICY_ACCEPTED));
-
-	if (stamp && stamp != daemon->kept.accepted && !daemon_has_two_persons(daemon->conf))
-		(void)!daemon_reload_policy(daemon, &(struct reload){0});
-	daemon->kept.accepted = stamp;
-}
-
 /* The main thread waits for the writer, and has to notify the watchdog in time. */
 #define ACCEPTANCE_WAIT_NS (10 * CLOCK_NS_PER_SEC)
 
