@@ -88,7 +88,7 @@ int64_t writer_reads_left_ms(const struct writer *writer)
 		MAX(contact->max_age_ms, contact->extended_ms) - contact_age_ms(contact);
 
 	pthread_mutex_unlock(&contact->lock);
-	return writer_may_read(writer) ? 0 : MAX(left_ms, 0);
+	return MAX(left_ms, 0);
 }
 
 static bool contact_is_cut_off(const struct contact *contact)

@@ -173,7 +173,7 @@ int64_t writer_age_ms(const struct writer *writer);
 /* The log or the leader could not be reached. The contact from before the start counts now. */
 void writer_set_lost(struct writer *writer);
 void writer_set_max_age(struct writer *writer, uint32_t max_age_ms);
-/* Returns how much longer a node or a standby answers reads without a contact; 0 if it does not. */
+/* While writer_may_read allows reads: how much longer it does so without a contact. */
 int64_t writer_reads_left_ms(const struct writer *writer);
 
 /* When a node or a standby last had all changes. All is 0 for any other daemon. */

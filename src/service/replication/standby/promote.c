@@ -97,7 +97,8 @@ static const char *promote_cause(const struct promotion *promotion)
 /* Clients keep 255 bytes of a message, so the history comes without its numbers. */
 static int promote_refuse(struct service_call *call, const struct promotion *promotion)
 {
-	const int64_t left_ms = writer_reads_left_ms(call->service->options.writer);
+	const struct writer *writer = call->service->options.writer;
+	const int64_t left_ms = writer_may_read(writer) ? 0 : writer_reads_left_ms(writer);
 	const int64_t since_ms = promotion->due.since_ms;
 	const bool in_minutes = left_ms >= 2 * PROMOTE_MINUTE_MS;
 	const char *history = promotion->peer.history, *numbers = strstr(history, " (");
