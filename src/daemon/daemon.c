@@ -218,6 +218,8 @@ static int daemon_open_store(struct daemon *d, char message[DAEMON_MESSAGE_LEN])
 		.changes = {.age_ms = conf->changes.age, .entries = conf->changes.entries},
 		.follows = conf->follow.leader,
 		.max_age_ms = conf->follow.max_age,
+		.on_disk = timekeeper_note_change,
+		.ctx = &d->timekeeper,
 	};
 	char reason[256] = "";
 	const struct db_options db_options = {

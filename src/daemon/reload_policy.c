@@ -1,6 +1,5 @@
 /* The part of a reload that reads the policy. */
 #include <errno.h>
-#include <semaphore.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -200,8 +199,6 @@ void daemon_save_policy(struct daemon *daemon)
 struct acceptance {
 	struct writer_job job;
 	const struct policy *policy;
-	sem_t done;
-	int error;
 };
 
 static int acceptance_apply(struct writer_job *job, struct gallery_store *store, struct db_txn *txn)
@@ -227,30 +224,15 @@ static int acceptance_apply(struct writer_job *job, struct gallery_store *store,
 		       ?: audit_append(txn, &entry, &receipt);
 }
 
-static void acceptance_done(struct writer_job *job, int error)
-{
-	struct acceptance *acceptance = (struct acceptance *)job;
-
-	acceptance->error = error;
-	(void)sem_post(&acceptance->done);
-}
-
 /* No certificate has asked for this policy, so it comes into force only after its audit entry. */
 static int daemon_audit_acceptance(struct daemon *daemon, const struct policy *policy,
 				   char message[DAEMON_MESSAGE_LEN])
 {
-	struct acceptance acceptance = {.job = {.apply = acceptance_apply, .done = acceptance_done},
-					.policy = policy};
+	struct acceptance acceptance = {.job = {.apply = acceptance_apply}, .policy = policy};
 	int error;
 
-	if (sem_init(&acceptance.done, 0, 0))
-		return BM_EINTERNAL;
 	acceptance.job.deadline_ns = clock_monotonic_ns() + ACCEPTANCE_WAIT_NS;
-	error = writer_submit(daemon->writer, &acceptance.job);
-	while (!error && sem_wait(&acceptance.done))
-		continue;
-	(void)sem_destroy(&acceptance.done);
-	error = error ?: acceptance.error;
+	error = writer_run(daemon->writer, &acceptance.job);
 	if (error)
 		snprintf(message, DAEMON_MESSAGE_LEN,
 			 "it is accepted, but the audit log cannot record that: %s; mend that, and "

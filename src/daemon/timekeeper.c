@@ -88,11 +88,12 @@ static bool timekeeper_read(const char *path, struct timekeeper_record *out)
 /*
  * The file is overwritten in place, which also works on a full disk. It is not synchronised: an
  * older time only looks like a longer stop, and the store has every older change.
+ * Under the lock.
  */
-static void timekeeper_save(struct timekeeper *keeper, struct steady steady)
+static void timekeeper_save(struct timekeeper *keeper)
 {
-	const struct timekeeper_record record = timekeeper_record_of(
-		steady, keeper->awaited_ms > 0 || steady_has_peers(), keeper->place);
+	const struct timekeeper_record record =
+		timekeeper_record_of(keeper->saved, keeper->has_peers, keeper->place);
 	const int fd = open(PATH_IN(keeper->dir, TIMEKEEPER_FILE),
 			    O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
 	const bool fails = fd < 0 || file_write_full(fd, &record, sizeof(record));
@@ -148,18 +149,15 @@ int timekeeper_forget_place(const char *dir)
 	return close(fd) || fails ? BM_EIO : 0;
 }
 
-/* A reader may see a commit that is not on disk yet. The next tick then tries again. */
-static void timekeeper_follow_store(struct timekeeper *keeper)
+void timekeeper_note_change(void *ctx, struct changes_place head)
 {
-	struct changes_place head;
-	struct db_txn txn;
+	struct timekeeper *keeper = ctx;
 
-	if (!keeper->writer || writer_durable_position(keeper->writer) == keeper->place.sequence ||
-	    db_begin_read(keeper->db, &txn))
-		return;
-	if (!changes_head(&txn, &head) && head.sequence <= writer_durable_position(keeper->writer))
-		keeper->place = head;
-	db_abort(&txn);
+	pthread_mutex_lock(&keeper->lock);
+	keeper->place = head;
+	if (keeper->saved.ms)
+		timekeeper_save(keeper);
+	pthread_mutex_unlock(&keeper->lock);
 }
 
 /* Entries without an endpoint prove nothing: a restore has written some by this machine's clock. */
@@ -266,12 +264,16 @@ static void timekeeper_tick(void *ctx)
 	struct steady steady;
 
 	timekeeper_take_confirmation(keeper);
-	timekeeper_follow_store(keeper);
 	steady = steady_tick();
-	if (steady.ms)
-		timekeeper_save(keeper, steady);
-	else if (serves)
+	if (steady.ms) {
+		pthread_mutex_lock(&keeper->lock);
+		keeper->saved = steady;
+		keeper->has_peers = keeper->awaited_ms > 0 || steady_has_peers();
+		timekeeper_save(keeper);
+		pthread_mutex_unlock(&keeper->lock);
+	} else if (serves) {
 		timekeeper_begin_by_store(keeper, 0, false, true);
+	}
 	if (keeper->awaited_ms <= 0)
 		steady_settle();
 	else if (serves)
@@ -289,6 +291,7 @@ void timekeeper_init(struct timekeeper *keeper, const struct conf *conf, struct 
 
 	*keeper = (struct timekeeper){.dir = conf->store.path,
 				      .db = db,
+				      .lock = PTHREAD_MUTEX_INITIALIZER,
 				      .awaited_ms = has_peers ? TIMEKEEPER_AWAIT_MS : 0};
 	if (is_saved) {
 		keeper->place = record.place;

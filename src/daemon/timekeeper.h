@@ -2,12 +2,15 @@
  * Keeps the steady time (base/steady.h) in a file beside the store, so that it outlasts a restart.
  * The time belongs to the machine, so no backup, dump or follower gets that file.
  *
- * The file also names a recent change of the store. It is the witness against a data.mdb that was
- * put back from a copy. It never names a change that a power cut could take back.
+ * The file also names the last answered change of the store. It is the witness against a data.mdb
+ * that was put back from a copy. It never names a change that a power cut could take back.
  */
 #ifndef DAEMON_TIMEKEEPER_H
 #define DAEMON_TIMEKEEPER_H
 
+#include <pthread.h>
+
+#include "base/steady.h"
 #include "base/ticker.h"
 #include "daemon.h"
 #include "store/changes/changes.h"
@@ -20,10 +23,16 @@ struct timekeeper {
 	struct db *db;
 	struct writer *writer;
 	struct ticker ticker;
-	struct changes_place place;   /* that the file names; all zeros for none */
-	int64_t dated_ms;             /* by which records were dated at the last tick */
-	int awaited_ms;               /* how much longer the daemon waits for a peer's time */
-	bool is_doubted, cannot_save; /* as last logged */
+	int64_t dated_ms; /* by which records were dated at the last tick */
+	int awaited_ms;   /* how much longer the daemon waits for a peer's time */
+	bool is_doubted;  /* as last logged */
+
+	/* What the file has. The clock's thread and the writer both write it. */
+	pthread_mutex_t lock;
+	struct steady saved;
+	struct changes_place place; /* all zeros for none */
+	bool has_peers;
+	bool cannot_save; /* as last logged */
 };
 
 /*
@@ -41,6 +50,8 @@ void timekeeper_init(struct timekeeper *keeper, const struct conf *conf, struct 
 		     int64_t former_ms);
 int timekeeper_start(struct timekeeper *keeper, struct writer *writer) BM_MUST_CHECK;
 void timekeeper_stop(struct timekeeper *keeper);
+/* For writer_options.on_disk, after timekeeper_init. ctx is the keeper. */
+void timekeeper_note_change(void *ctx, struct changes_place head);
 
 /* Returns false if the file names no change. */
 bool timekeeper_recall_place(const char *dir, struct changes_place *out);

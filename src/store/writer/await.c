@@ -7,11 +7,6 @@ uint64_t writer_position(const struct writer *writer)
 	return atomic_load(&writer->visible);
 }
 
-uint64_t writer_durable_position(const struct writer *writer)
-{
-	return atomic_load(&writer->position);
-}
-
 static bool await_is_there(const struct writer *writer, const struct writer_wait *wait)
 {
 	return atomic_load(&writer->position) >= wait->position;

@@ -180,7 +180,11 @@ void writer_run_member(struct writer *writer, struct member *member, struct db_t
 
 int writer_commit(struct writer *writer, struct db_txn *txn, uint64_t position)
 {
+	struct changes_place head;
 	struct audit_receipt audit;
+	const bool is_news = writer->options.on_disk &&
+			     position != atomic_load(&writer->position) &&
+			     !changes_head(txn, &head);
 	int error = audit_head(txn, &audit);
 
 	if (error) {
@@ -192,6 +196,8 @@ int writer_commit(struct writer *writer, struct db_txn *txn, uint64_t position)
 	error = budget_commit(writer, txn);
 	if (error)
 		return error;
+	if (is_news)
+		writer->options.on_disk(writer->options.ctx, head);
 	atomic_store(&writer->audited, audit.sequence);
 	atomic_store(&writer->position, position);
 	pthread_mutex_lock(&writer->listener_lock);

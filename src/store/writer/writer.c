@@ -1,5 +1,6 @@
 #include "group.h"
 
+#include <semaphore.h>
 #include <stdlib.h>
 #include <sys/param.h>
 
@@ -39,6 +40,34 @@ int writer_submit(struct writer *writer, struct writer_job *job)
 	if (!error)
 		pthread_cond_signal(&writer->work);
 	return error;
+}
+
+struct writer_runner {
+	sem_t over;
+	int error;
+};
+
+static void writer_end_run(struct writer_job *job, int error)
+{
+	job->runner->error = error;
+	sem_post(&job->runner->over);
+}
+
+int writer_run(struct writer *writer, struct writer_job *job)
+{
+	struct writer_runner runner = {0};
+	int error;
+
+	if (sem_init(&runner.over, 0, 0))
+		return BM_ENOMEM;
+	job->runner = &runner;
+	job->done = writer_end_run;
+	error = writer_submit(writer, job);
+	while (!error && sem_wait(&runner.over))
+		continue;
+	job->runner = NULL;
+	sem_destroy(&runner.over);
+	return error ?: runner.error;
 }
 
 /* Runs the task that waits; false where there is none. */
@@ -170,7 +199,7 @@ static void writer_save_contact(struct writer *writer)
 		writer_note_group(writer, NULL, 0, error);
 }
 
-static void *writer_run(void *arg)
+static void *writer_main(void *arg)
 {
 	struct writer *writer = arg;
 	unsigned n, since_upkeep = 0, jobs = 0;
@@ -229,6 +258,8 @@ static int writer_read_position(struct writer *writer)
 	atomic_init(&writer->audited, audit.sequence);
 	atomic_init(&writer->position, place.sequence);
 	atomic_init(&writer->visible, place.sequence);
+	if (!error && writer->options.on_disk)
+		writer->options.on_disk(writer->options.ctx, place);
 	return error;
 }
 
@@ -275,7 +306,7 @@ int writer_open(struct db *db, struct gallery_store *store, const struct keys *k
 	pthread_mutex_init(&writer->contact.lock, NULL);
 	if (options->follows)
 		(void)contact_recall(writer, options->max_age_ms);
-	if (!writer->group || pthread_create(&writer->thread, NULL, writer_run, writer)) {
+	if (!writer->group || pthread_create(&writer->thread, NULL, writer_main, writer)) {
 		writer_free(writer);
 		return BM_ENOMEM;
 	}

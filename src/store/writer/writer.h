@@ -43,7 +43,8 @@ enum writer_job_kind {
 };
 
 struct writer_job {
-	struct writer_job *next; /* the writer's */
+	struct writer_job *next;      /* the writer's */
+	struct writer_runner *runner; /* writer_run's */
 
 	/* Makes the changes. Sets reply where there is a request key. */
 	int (*apply)(struct writer_job *job, struct gallery_store *store, struct db_txn *txn);
@@ -80,6 +81,10 @@ struct writer_options {
 	struct changes_limits changes; /* what the change log keeps */
 	bool follows; /* another daemon's changes, unless it was promoted (docs/machines.md) */
 	uint32_t max_age_ms; /* then: reads trust the galleries so long */
+	/* May be NULL. It gets the last change at first, and then each time before it is answered.
+	 */
+	void (*on_disk)(void *ctx, struct changes_place head);
+	void *ctx;
 };
 
 int writer_open(struct db *db, struct gallery_store *store, const struct keys *keys,
@@ -194,14 +199,15 @@ void writer_store_extension(const struct writer *writer, struct db_txn *txn,
 void writer_extend(struct writer *writer, const struct writer_contact *outage, uint32_t max_age_ms);
 
 int writer_submit(struct writer *writer, struct writer_job *job) BM_MUST_CHECK;
+/* Submits a job, waits for it, and returns its outcome. It sets `done`. Not on the writer's thread.
+ */
+int writer_run(struct writer *writer, struct writer_job *job) BM_MUST_CHECK;
 
 /*
  * How many changes of galleries this store has had: its place in the log, where daemons share one.
  * Whoever has seen an answer of this daemon has seen no later change. Any thread.
  */
 uint64_t writer_position(const struct writer *writer);
-/* The same without a commit that is under way, so no power cut takes this change back. */
-uint64_t writer_durable_position(const struct writer *writer);
 
 /* A call that waits until this store has a change. */
 struct writer_wait {

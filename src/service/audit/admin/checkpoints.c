@@ -1,7 +1,5 @@
 #include "checkpoints.h"
 
-#include <semaphore.h>
-
 #include "base/clock.h"
 #include "base/log.h"
 #include "store/sharedlog/sharedlog.h"
@@ -41,8 +39,6 @@ struct checkpoints_write {
 	struct writer_job job; /* first */
 	struct service *service;
 	struct audit_draft draft;
-	sem_t written;
-	int error;
 };
 
 static int checkpoints_append(struct writer_job *job, struct gallery_store *store,
@@ -55,22 +51,10 @@ static int checkpoints_append(struct writer_job *job, struct gallery_store *stor
 				       &write->draft, &write->service->checkpoint);
 }
 
-static void checkpoints_appended(struct writer_job *job, int error)
-{
-	struct checkpoints_write *write = (void *)job;
-
-	/* A token that is away has an alert of its own. One that is too slow makes this job fail.
-	 */
-	write->error = error == BM_ETOKEN ? BM_EDEADLINE : error;
-	sem_post(&write->written);
-}
-
 static int checkpoints_sign_in_token(struct job_step *step)
 {
 	struct checkpoints_write write = {
-		.job = {.apply = checkpoints_append,
-			.done = checkpoints_appended,
-			.deadline_ns = CLOCK_FOREVER},
+		.job = {.apply = checkpoints_append, .deadline_ns = CLOCK_FOREVER},
 		.service = step->ctx,
 	};
 	const struct service_options *options = &write.service->options;
@@ -79,13 +63,9 @@ static int checkpoints_sign_in_token(struct job_step *step)
 
 	if (error)
 		return error;
-	if (sem_init(&write.written, 0, 0))
-		return BM_EINTERNAL;
-	error = writer_submit(options->writer, &write.job);
-	while (!error && sem_wait(&write.written))
-		;
-	sem_destroy(&write.written);
-	return error ? error : write.error;
+	error = writer_run(options->writer, &write.job);
+	/* A token that is away has its own alert. One that is too slow makes this job fail. */
+	return error == BM_ETOKEN ? BM_EDEADLINE : error;
 }
 
 static const struct job checkpoints_token_job = {

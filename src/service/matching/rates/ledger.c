@@ -2,7 +2,6 @@
 #include "ledger.h"
 
 #include <search.h>
-#include <semaphore.h>
 #include <stdio.h>
 #include <time.h>
 
@@ -212,8 +211,6 @@ struct ledger_restore {
 	struct sharedlog_notices notices;
 	struct arena arena;
 	bool is_behind; /* the store lacks counts of this page; the second pass then adds them */
-	sem_t done;
-	int error;
 };
 
 /* Under the lock. A record that is damaged in the store is replaced by its notice. */
@@ -268,27 +265,10 @@ static int ledger_restore_apply(struct writer_job *job, struct gallery_store *st
 	return ledger_restore_pass((struct ledger_restore *)job, txn, true);
 }
 
-static void ledger_restore_done(struct writer_job *job, int error)
-{
-	struct ledger_restore *r = (struct ledger_restore *)job;
-
-	r->error = error;
-	sem_post(&r->done);
-}
-
 static int ledger_restore_write(struct ledger_restore *r)
 {
-	int error;
-
-	r->job = (struct writer_job){.apply = ledger_restore_apply,
-				     .done = ledger_restore_done,
-				     .deadline_ns = CLOCK_FOREVER};
-	sem_init(&r->done, 0, 0);
-	error = writer_submit(r->ledger->service->options.writer, &r->job);
-	while (!error && sem_wait(&r->done))
-		;
-	sem_destroy(&r->done);
-	return error ?: r->error;
+	r->job = (struct writer_job){.apply = ledger_restore_apply, .deadline_ns = CLOCK_FOREVER};
+	return writer_run(r->ledger->service->options.writer, &r->job);
 }
 
 static void ledger_name(const char *month, const char *suffix, struct sharedlog_notice *notice)

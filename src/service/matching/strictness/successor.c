@@ -1,7 +1,5 @@
 #include "successor.h"
 
-#include <semaphore.h>
-
 #include "base/log.h"
 #include "calibration.h"
 #include "objection.h"
@@ -15,9 +13,7 @@ struct successor {
 	const struct probing *fresh;
 	const Biomatch__Node__V1__Measurement *stored;
 	struct objection objection;
-	sem_t over;
 	bool is_first;
-	int error;
 };
 
 uint64_t successor_mark(const Biomatch__Node__V1__Measurement *stored)
@@ -84,14 +80,6 @@ static int successor_apply(struct writer_job *write, struct gallery_store *store
 	return error;
 }
 
-static void successor_done(struct writer_job *write, int error)
-{
-	struct successor *one = (void *)write;
-
-	one->error = error;
-	sem_post(&one->over);
-}
-
 static void successor_log(const char *gallery, const struct objection *objection)
 {
 	if (objection->reason)
@@ -114,7 +102,6 @@ int successor_offer(const struct service *service, const struct policy *policy,
 		measurement_is_of(stored, &fresh->gallery) ? stored : fresh->all;
 	struct successor one = {
 		.write = {.apply = successor_apply,
-			  .done = successor_done,
 			  .kind = WRITER_BULK,
 			  .shared = true,
 			  .deadline_ns = CLOCK_FOREVER},
@@ -123,15 +110,8 @@ int successor_offer(const struct service *service, const struct policy *policy,
 		.stored = stored,
 		.objection = objection_find(policy, former, fresh->all, fresh->gallery.encounters),
 	};
-	int error;
+	const int error = writer_run(service->options.writer, &one.write);
 
-	if (sem_init(&one.over, 0, 0))
-		return BM_ENOMEM;
-	error = writer_submit(service->options.writer, &one.write);
-	while (!error && sem_wait(&one.over))
-		continue;
-	sem_destroy(&one.over);
-	error = error ?: one.error;
 	if (!error && one.is_first)
 		successor_log(stored->gallery, &one.objection);
 	return error == BM_ENOGALLERY || error == BM_EMODEL ? 0 : error;

@@ -1,5 +1,4 @@
 /* The nodes agree on whether a restore still awaits its replay (core/awaited.h). */
-#include <semaphore.h>
 
 #include "base/clock.h"
 #include "roster.h"
@@ -8,8 +7,6 @@ struct roster_replay_job {
 	struct writer_job job;
 	const struct roster *roster;
 	struct audit_replay_due due;
-	sem_t done;
-	int error;
 };
 
 /*
@@ -57,21 +54,12 @@ static int roster_store_replay(struct writer_job *job, struct gallery_store *sto
 	return txn->error;
 }
 
-static void roster_stored_replay(struct writer_job *job, int error)
-{
-	struct roster_replay_job *own = (void *)job;
-
-	own->error = error;
-	sem_post(&own->done);
-}
-
 int roster_agree_on_replay(struct service *service, const struct roster *roster,
 			   struct audit_replay_due *out)
 {
-	struct roster_replay_job own = {.job = {.apply = roster_store_replay,
-						.done = roster_stored_replay,
-						.deadline_ns = CLOCK_FOREVER},
-					.roster = roster};
+	struct roster_replay_job own = {
+		.job = {.apply = roster_store_replay, .deadline_ns = CLOCK_FOREVER},
+		.roster = roster};
 	struct db_txn txn;
 	int error = db_begin_read(service->options.db, &txn);
 
@@ -81,11 +69,7 @@ int roster_agree_on_replay(struct service *service, const struct roster *roster,
 	db_abort(&txn);
 	if (!out->pending && roster_weigh_replay(roster, *out).round == out->round)
 		return 0;
-	sem_init(&own.done, 0, 0);
-	error = writer_submit(service->options.writer, &own.job);
-	while (!error && sem_wait(&own.done))
-		;
-	sem_destroy(&own.done);
+	error = writer_run(service->options.writer, &own.job);
 	*out = own.due;
-	return error ?: own.error;
+	return error;
 }

@@ -1,6 +1,5 @@
 #include "follow.h"
 
-#include <semaphore.h>
 #include <stdlib.h>
 
 #include "base/clock.h"
@@ -43,8 +42,6 @@ struct follow_job {
 	const struct follow_state *state;
 	bool is_in_step; /* the leader has no more */
 	size_t n;        /* the changes that this transaction has taken */
-	sem_t done;
-	int error;
 };
 
 static enum changes_refusal follow_refusal_to_store(int error)
@@ -121,19 +118,11 @@ static int follow_apply(struct writer_job *job, struct gallery_store *store, str
 	return changes_set_handover(txn, atomic_load(&follow->handover_ms));
 }
 
-static void follow_done(struct writer_job *job, int error)
-{
-	struct follow_job *own = (void *)job;
-
-	own->error = error;
-	sem_post(&own->done);
-}
-
 /* Writes as many of the whole writes as one transaction takes. An error drops all of them. */
 static int follow_commit(struct follow *follow, const struct follow_state *state, bool is_in_step)
 {
 	struct follow_job own = {
-		.job = {.apply = follow_apply, .done = follow_done, .deadline_ns = CLOCK_FOREVER},
+		.job = {.apply = follow_apply, .deadline_ns = CLOCK_FOREVER},
 		.follow = follow,
 		.state = state,
 		.is_in_step = is_in_step,
@@ -142,12 +131,7 @@ static int follow_commit(struct follow *follow, const struct follow_state *state
 	size_t n;
 	int error;
 
-	sem_init(&own.done, 0, 0);
-	error = writer_submit(follow->service->options.writer, &own.job);
-	while (!error && sem_wait(&own.done))
-		;
-	sem_destroy(&own.done);
-	error = error ? error : own.error;
+	error = writer_run(follow->service->options.writer, &own.job);
 	follow->saved_ns = error ? 0 : clock_monotonic_ns();
 	n = error ? follow->whole : own.n;
 	follow->here += error ? 0 : n;
