@@ -1752,12 +1752,17 @@ export interface ImportRowInput {
   subject_id?: string | null | undefined;
   subjectId?: string | null | undefined;
   /**
-   * Empty to ask only about the subject. Otherwise the erasure of this encounter is found even if the subject is
-   * enrolled, and erasures of other encounters are ignored. A purpose without `read` should always set this; it
-   * also learns of a subject whose last encounter was deleted or moved.
+   * Empty to ask only about the subject. Otherwise the row is also named if its subject is enrolled, has lost a
+   * picture, and does not have this encounter. A purpose without `read` should always set this.
    */
   encounter_id?: string | null | undefined;
   encounterId?: string | null | undefined;
+  /**
+   * When the picture was captured; unset if that is not known. A picture from after its subject's last loss is not
+   * named, unless the subject itself was erased.
+   */
+  captured_at?: TimestampInput | null | undefined;
+  capturedAt?: TimestampInput | null | undefined;
 }
 
 /** Asks which rows were erased from a gallery, and are not stored now. */
@@ -1768,9 +1773,11 @@ export interface FindErasuresRequest {
   gallery?: string | null | undefined;
   /** At most 2,200 rows. */
   rows?: readonly ImportRowInput[] | null | undefined;
-  /** From the previous response, to continue with older entries; 0 to begin. */
+  /** From the previous response; 0 to begin. */
   resume_at?: Int64Input | null | undefined;
   resumeAt?: Int64Input | null | undefined;
+  /** True to accept what `needs_confirm` reports, so that later responses no longer do. */
+  confirm?: boolean | null | undefined;
   /** From FinishSignIn, if the officer has signed in with the provider. */
   session?: string | null | undefined;
 }
@@ -2705,6 +2712,9 @@ export interface LostEntryInput {
   subjectStays?: boolean | null | undefined;
   /** Of HOLD and RELEASE: the SHA-256 of the matter, which is the first of AuditEntry.inputs. */
   matter?: BytesInput | null | undefined;
+  /** Of ERASE: true if the encounter had expired. Its mark then ends after 90 days. */
+  has_expired?: boolean | null | undefined;
+  hasExpired?: boolean | null | undefined;
 }
 
 /**
@@ -4216,27 +4226,37 @@ export interface ErasedRow {
   cause: ErasureCause;
   /** When that was. */
   erased_at: Timestamp | null;
-  /** True if the subject is enrolled, and only the encounter is gone. */
+  /** True if the subject is not erased, and has only lost a picture. */
   subject_stays: boolean;
+  /** True if that picture had the row's encounter id. Otherwise the row is only not known to be newer. */
+  is_same_picture: boolean;
 }
 
-/** The erasures that the audit log has. */
+/** The rows to leave out. */
 export interface FindErasuresResponse {
-  /** Newest first. A continued search may name a row again, with an older erasure. */
+  /** In the order of the request. */
   erased: ErasedRow[];
-  /** If this is not 0, the search has paused after a second. Repeat the request with this value. */
+  /**
+   * If this is not 0, the marks of erasures before an upgrade are still being made. Repeat the request with this
+   * value.
+   */
   resume_at: string;
   /**
    * Always true. The caller should send these rows only if its user asks for that. Enrol itself does not refuse
    * them.
    */
   leave_out: boolean;
-  /** True if older entries were pruned. */
+  /** True if erasures before 2.1.0 have no marks, because their audit entries were pruned. */
   pruned: boolean;
-  /** True if the erasures of another daemon may be missing. */
+  /** The same if they were made by a former leader, or by a node whose audit log is not here. */
   other_nodes: boolean;
-  /** True if entries are damaged, or were lost in a restore. */
+  /** The same if their entries are damaged. */
   entries_lost: boolean;
+  /**
+   * True if the gallery was loaded from a dump, so that earlier erasures are not known. The caller should send
+   * rows only if its user confirms that.
+   */
+  needs_confirm: boolean;
   /** The entry that this call left in the audit log. It names no subject. */
   receipt: Receipt | null;
 }
@@ -5915,8 +5935,8 @@ export interface Calls {
   ListRenewals(request: ListRenewalsRequest, options?: CallOptions): Promise<ListRenewalsResponse>;
   /**
    * Finds the rows of an import that would bring back an erased subject or picture. The purpose needs `enrol`.
-   * Without `read`, it learns only the rows. The answer comes from the audit log, so pruned erasures are not
-   * found.
+   * Without `read`, it learns only the rows. The answer comes from the marks that erasures, merges, moves and
+   * expiries leave.
    */
   FindErasures(request: FindErasuresRequest, options?: CallOptions): Promise<FindErasuresResponse>;
   /** Returns what an import has to know of its gallery before it stores anything. The purpose needs `enrol`. */

@@ -235,7 +235,7 @@ const struct command commands[] = {
 		{"ids-as-listed", KEY_IDS_AS_LISTED, NULL, 0, "Accept ids that look as if a spreadsheet had changed them, as 123 for the file 000123.jpg", 0},
 		{"dry-run", KEY_DRY_RUN, NULL, 0, "Name the rows and files that need attention, and store nothing (folder only)", 0},
 		{"enrol-erased", KEY_ENROL_ERASED, NULL, 0, "Enrol erased people and pictures again, instead of leaving them out (folder only)", 0},
-		{"confirm", KEY_CONFIRM, NULL, 0, "Go on although a purpose could then no longer search the gallery (folder only)", 0},
+		{"confirm", KEY_CONFIRM, NULL, 0, "Go on although a purpose could then no longer search the gallery, or a dump has left its erasures unknown (folder only)", 0},
 		{"report", KEY_REPORT, "FILE", 0, "File for the outcome of each picture (folder only) [FOLDER.enrol.jsonl, LIST.report.csv]", 0},
 		{"jobs", KEY_JOBS, "N", 0, "Pictures on their way at a time (folder only) [as many as the service takes]", 0},
 		{0}},

@@ -543,7 +543,7 @@ commands:
       - ids-as-listed
       - dry-run: Name the rows and files that need attention, and store nothing (folder only)
       - enrol-erased
-      - confirm: Go on although a purpose could then no longer search the gallery (folder only)
+      - confirm: Go on although a purpose could then no longer search the gallery, or a dump has left its erasures unknown (folder only)
       - report
       - jobs
     examples:
@@ -584,7 +584,7 @@ commands:
         not stored if its subject has one of that type.
 
         Each run asks the service what it has, and sends the rest. So the same command continues an interrupted run. It
-        names the people and pictures whose erasure is still in the audit log. They are left out, unless you give
+        names erased people, and pictures that are not newer than an erased one. They are left out, unless you give
         `--enrol-erased`. If the purpose lacks the operation `read`, it does not learn when or how they were erased,
         every other file is sent, and the service recognises those that it has. Ctrl-C lets the running calls finish. A
         terminal shows a progress bar.

@@ -391,8 +391,8 @@ func (c *Client) ListRenewals(ctx context.Context, request *v1.ListRenewalsReque
 }
 
 // FindErasures is a call of EnrolmentService. Finds the rows of an import that would bring back an erased subject
-// or picture. The purpose needs `enrol`. Without `read`, it learns only the rows. The answer comes from the audit
-// log, so pruned erasures are not found.
+// or picture. The purpose needs `enrol`. Without `read`, it learns only the rows. The answer comes from the marks
+// that erasures, merges, moves and expiries leave.
 func (c *Client) FindErasures(ctx context.Context, request *v1.FindErasuresRequest) (*v1.FindErasuresResponse, error) {
 	return unary[v1.FindErasuresResponse](ctx, c, method{"biomatch.v1.EnrolmentService", "FindErasures"}, request)
 }

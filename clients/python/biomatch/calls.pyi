@@ -630,11 +630,12 @@ class Calls:
         gallery: str | None = ...,
         rows: _t.Iterable[_enrolment_service.ImportRow | _types.ImportRowDict] | None = ...,
         resume_at: int | None = ...,
+        confirm: bool | None = ...,
         session: str | None = ...,
     ) -> _enrolment_service.FindErasuresResponse:
         """Finds the rows of an import that would bring back an erased subject or picture. The purpose needs `enrol`.
-        Without `read`, it learns only the rows. The answer comes from the audit log, so pruned erasures are not
-        found."""
+        Without `read`, it learns only the rows. The answer comes from the marks that erasures, merges, moves and
+        expiries leave."""
 
     def PlanImport(
         self,
@@ -1906,11 +1907,12 @@ class AsyncCalls:
         gallery: str | None = ...,
         rows: _t.Iterable[_enrolment_service.ImportRow | _types.ImportRowDict] | None = ...,
         resume_at: int | None = ...,
+        confirm: bool | None = ...,
         session: str | None = ...,
     ) -> _enrolment_service.FindErasuresResponse:
         """Finds the rows of an import that would bring back an erased subject or picture. The purpose needs `enrol`.
-        Without `read`, it learns only the rows. The answer comes from the audit log, so pruned erasures are not
-        found."""
+        Without `read`, it learns only the rows. The answer comes from the marks that erasures, merges, moves and
+        expiries leave."""
 
     async def PlanImport(
         self,

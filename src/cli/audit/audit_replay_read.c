@@ -77,6 +77,8 @@ static int replay_copy_fields(struct arena *arena, const Biomatch__V1__AuditEntr
 		to->sealed = from->replay->sealed;
 		to->subject_stays = from->replay->subject_stays;
 	}
+	to->has_expired =
+		from->n_reasons && !strcmp(from->reasons[0], bm_error_reason(BM_EEXPIRED));
 	to->subject_stays |= !strcmp(from->operation, "retention");
 	copy = wire_copy(&to->base, arena);
 	if (!copy)

@@ -12,6 +12,7 @@ static const struct method erased_method = {WIRE_RPC(EnrolmentService, FindErasu
 
 struct erased_row {
 	Biomatch__V1__ImportRow message;
+	Google__Protobuf__Timestamp captured;
 	struct item *item;
 	char shorter[ID_RULE_ID_MAX + 1]; /* the id that is asked about, if the item's extends it */
 };
@@ -34,7 +35,11 @@ static void erased_add_row(struct erased_question *q, struct item *item, const c
 	if (q->request.n_rows == ERASED_ROWS)
 		erased_ask(q);
 	row = &q->rows[q->request.n_rows];
-	*row = (struct erased_row){BIOMATCH__V1__IMPORT_ROW__INIT, item, ""};
+	*row = (struct erased_row){BIOMATCH__V1__IMPORT_ROW__INIT,
+				   GOOGLE__PROTOBUF__TIMESTAMP__INIT, item, ""};
+	row->captured.seconds = item->captured_s;
+	if (*item->encounter && item->dated != DATED_TODAY)
+		row->message.captured_at = &row->captured;
 	row->message.subject_id = (char *)subject;
 	row->message.encounter_id = item->encounter;
 	q->request.rows[q->request.n_rows++] = &row->message;
@@ -99,14 +104,16 @@ static void erased_read_answer(struct erased_question *q,
 		const struct erased_row *row =
 			found->row < q->request.n_rows ? &q->rows[found->row] : NULL;
 
-		if (row && *row->shorter && found->cause == ERASED_CAUSE(DELETED))
+		if (row && *row->shorter && found->cause == ERASED_CAUSE(DELETED) &&
+		    !found->subject_stays)
 			erased_judge_shorter_id(q, row);
 		else if (row && !*row->shorter && !row->item->erasure.is_found)
 			row->item->erasure = (struct item_erasure){
-				true, found->cause, found->subject_stays,
+				true, found->cause, found->subject_stays, found->is_same_picture,
 				found->erased_at ? found->erased_at->seconds : 0};
 	}
 	q->request.resume_at = r->resume_at;
+	q->erased->is_loaded |= r->needs_confirm;
 	q->erased->pruned |= r->pruned;
 	q->erased->other_nodes |= r->other_nodes;
 	q->erased->entries_lost |= r->entries_lost;
@@ -144,22 +151,29 @@ static void erased_ask(struct erased_question *q)
 	q->request.n_rows = 0;
 }
 
-/*
- * An expiry is about one picture: a visitor may return with another. So the file is read now. An
- * erasure without a cause may be an expiry.
- */
+static bool erased_is_picture(const struct item_erasure *erasure)
+{
+	return erasure->subject_stays || erasure->cause == ERASED_CAUSE(EXPIRED);
+}
+
+/* A visitor who has expired may return with a newer picture. So the file is read for its date. */
 static void erased_add_expired(struct erased_question *q, struct item *item)
 {
 	struct probe probe;
 
-	if (!item->erasure.is_found || *item->encounter ||
-	    (item->erasure.cause && item->erasure.cause != ERASED_CAUSE(EXPIRED)))
+	if (!item->erasure.is_found || *item->encounter || !erased_is_picture(&item->erasure))
 		return;
 	item->erasure = (struct item_erasure){0};
 	if (!item_load(item, q->worker->folder, &probe))
 		return;
 	probe_free(&probe);
 	erased_add_item(q, item);
+}
+
+/* The service may still have the picture under another name, which only its face shows. */
+static bool erased_may_be_stored(const struct item *item)
+{
+	return item->is_enrolled && !item->erasure.is_same_picture;
 }
 
 static void erased_check_items(struct erased_question *q, struct item *items, size_t n)
@@ -175,7 +189,7 @@ static void erased_check_items(struct erased_question *q, struct item *items, si
 	if (q->worker->folder->cli->options.enrol_erased)
 		return;
 	for (size_t i = 0; i < n; i++) {
-		if (items[i].erasure.is_found)
+		if (items[i].erasure.is_found && !erased_may_be_stored(&items[i]))
 			item_end(&items[i], OUTCOME_ERASED, "", "%s", "");
 	}
 	for (size_t i = 0; !q->worker->folder->cli->options.list && i < n; i++) {
@@ -198,6 +212,7 @@ void erased_check(struct erased *erased, struct folder_worker *worker, struct it
 		return;
 	q.request.purpose = (char *)o->purpose;
 	q.request.gallery = o->args[0];
+	q.request.confirm = o->confirm && !o->dry_run;
 	q.request.rows = calloc(ERASED_ROWS, sizeof(*q.request.rows));
 	q.rows = calloc(ERASED_ROWS, sizeof(*q.rows));
 	if (q.request.rows && q.rows)
@@ -206,6 +221,32 @@ void erased_check(struct erased *erased, struct folder_worker *worker, struct it
 		folder_stop_file(worker->folder, "make a request", BM_ENOMEM);
 	free(q.request.rows);
 	free(q.rows);
+}
+
+void erased_conclude(const struct erased *erased, struct folder *folder, struct item *items,
+		     size_t n)
+{
+	const struct options *o = &folder->cli->options;
+	bool any_is_new = false;
+
+	for (struct item *item = items; item < items + n; item++) {
+		if (item->is_stored)
+			item->erasure = (struct item_erasure){0};
+		if (item->erasure.is_found && !o->enrol_erased)
+			item_end(item, OUTCOME_ERASED, "", "%s", "");
+		any_is_new |= item_is_new(item);
+	}
+	if (!any_is_new || !erased->is_loaded || o->confirm || o->enrol_erased || o->dry_run ||
+	    !folder_goes_on(folder))
+		return;
+	folder_stop(folder, EXIT_SERVICE,
+		    &(struct failure){
+			    .reason = "ERASURES_UNKNOWN",
+			    .message =
+				    "the import stops, because the gallery was loaded from a dump, "
+				    "and a dump does not say who was erased before",
+			    .hint = "see with --dry-run who would be enrolled, remove the files of "
+				    "erased people, and repeat the import with --confirm"});
 }
 
 /* Returns NULL if the outcome brings nothing back, now or by a verdict. */
@@ -236,7 +277,7 @@ static const char *erased_verb(Biomatch__V1__ErasureCause cause)
 void erased_explain(struct item *item)
 {
 	const struct item_erasure *erasure = &item->erasure;
-	const bool is_picture = erasure->subject_stays || erasure->cause == ERASED_CAUSE(EXPIRED);
+	const bool may_be_other = erased_is_picture(erasure) && !erasure->is_same_picture;
 	const char *consequence = erased_consequence(item->outcome);
 	const char *gap = *item->message ? "; " : "";
 	char text[2 * sizeof(item->message)], time[32];
@@ -246,9 +287,14 @@ void erased_explain(struct item *item)
 	if (!consequence || !erasure->is_found)
 		return;
 	time_format(&(Google__Protobuf__Timestamp){.seconds = erasure->at_s}, time);
-	if (erasure->cause)
+	if (may_be_other)
+		snprintf(text, sizeof(text),
+			 "%s%sa picture of %s %s at %s; this one has no later date%s",
+			 item->message, gap, item->subject, erased_verb(erasure->cause), time,
+			 consequence);
+	else if (erasure->cause)
 		snprintf(text, sizeof(text), "%s%s%s%s %s at %s%s", item->message, gap,
-			 is_picture ? "this picture of " : "", item->subject,
+			 erasure->is_same_picture ? "this picture of " : "", item->subject,
 			 erased_verb(erasure->cause), time, consequence);
 	else
 		snprintf(text, sizeof(text), "%s%s%s or this picture was erased earlier%s",
@@ -262,12 +308,14 @@ void erased_print_gaps(const struct erased *erased)
 {
 	if (erased->unchecked)
 		print_fact("not checked", "who was erased before: %s", erased->unchecked);
+	if (erased->is_loaded)
+		print_fact("not checked", "erasures before the gallery was loaded from a dump; the "
+					  "first import of new files needs --confirm");
 	if (erased->pruned)
-		print_fact("not checked", "erasures whose audit entries were pruned");
+		print_fact("not checked", "erasures before 2.1.0 whose audit entries were pruned");
 	if (erased->other_nodes)
-		print_fact("not checked",
-			   "erasures at other nodes or a former leader, whose log is not here");
+		print_fact("not checked", "erasures before 2.1.0 at a former leader, or at a node "
+					  "whose log is not here");
 	if (erased->entries_lost)
-		print_fact("not checked",
-			   "erasures whose audit entries are damaged, or were lost in a restore");
+		print_fact("not checked", "erasures before 2.1.0 whose audit entries are damaged");
 }

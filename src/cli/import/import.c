@@ -148,6 +148,8 @@ static void import_run_batch(struct import *import)
 	import->erased.compares_faces = import->plan.compares;
 	erased_check(&import->erased, import->worker, import->items, import->n);
 	lookup_faces(&import->lookup, import->items, import->n);
+	erased_conclude(&import->erased, &import->folder, import->items, import->n);
+	lookup_witnesses(&import->lookup, import->items, import->n);
 	alike_judge(&import->plan, import->worker, import->items, import->n);
 	plan_check_room(&import->plan, &import->folder, import->items, import->n);
 	job.skips_known = !import->plan.unexamined;

@@ -57,7 +57,7 @@ struct item_erasure {
 	bool is_found;
 	/* The rest is 0 if the purpose may not read. */
 	Biomatch__V1__ErasureCause cause;
-	bool subject_stays;
+	bool subject_stays, is_same_picture;
 	int64_t at_s;
 };
 

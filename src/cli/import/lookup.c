@@ -325,23 +325,32 @@ void lookup_items(struct lookup *lookup, struct item *items, size_t n)
 	lookup_share(lookup, LOOKUP_ITEMS_A_THREAD);
 }
 
-void lookup_faces(struct lookup *lookup, struct item *items, size_t n)
+static void lookup_examine(struct lookup *lookup, struct item *items, size_t n,
+			   bool (*wants)(const struct lookup *lookup, const struct item *item))
 {
 	struct folder *folder = lookup->threads->worker.folder;
 	const size_t done = folder->done, fresh = folder->fresh;
 
 	lookup->items = items;
 	lookup->n = n;
-	lookup->wants = lookup_wants_new_face;
+	lookup->wants = wants;
 	lookup->visit = lookup_face;
-	if (!lookup->plan->unexamined)
-		lookup_share(lookup, LOOKUP_FACES_A_THREAD);
-	lookup_mark_witnesses(lookup->plan, items, n);
-	lookup->wants = lookup_wants_witness;
 	lookup_share(lookup, LOOKUP_FACES_A_THREAD);
-	/* The progress bar has shown the examination. It now begins again, for the upload. */
+	/* The progress bar has shown the examination. It now begins again. */
 	pthread_mutex_lock(&folder->lock);
 	folder->done = done;
 	folder->fresh = fresh;
 	pthread_mutex_unlock(&folder->lock);
+}
+
+void lookup_faces(struct lookup *lookup, struct item *items, size_t n)
+{
+	if (!lookup->plan->unexamined)
+		lookup_examine(lookup, items, n, lookup_wants_new_face);
+}
+
+void lookup_witnesses(struct lookup *lookup, struct item *items, size_t n)
+{
+	lookup_mark_witnesses(lookup->plan, items, n);
+	lookup_examine(lookup, items, n, lookup_wants_witness);
 }

@@ -32,5 +32,7 @@ void lookup_deinit(struct lookup *lookup);
  */
 void lookup_items(struct lookup *lookup, struct item *items, size_t n);
 void lookup_faces(struct lookup *lookup, struct item *items, size_t n);
+/* After erased_conclude: has the faces of erased and stored items read, if they may show a copy. */
+void lookup_witnesses(struct lookup *lookup, struct item *items, size_t n);
 
 #endif

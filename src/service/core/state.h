@@ -80,6 +80,7 @@ struct service {
 	struct late *late;
 	struct ledger *ledger; /* NULL without a shared log */
 	struct live_people *live_people;
+	struct marking *marking;
 	struct nodes *nodes;     /* NULL where no searches are shared */
 	struct notices *notices; /* NULL without a shared log */
 	struct pair *pair;

@@ -6,6 +6,7 @@
 #include "lost.h"
 #include "service/access/revocations/stored_lists.h"
 #include "service/core/audit_entry.h"
+#include "service/core/marks.h"
 #include "service/core/times.h"
 #include "service/enrolment/admission/admission.h"
 #include "service/matching/standing/referrals.h"
@@ -55,9 +56,12 @@ static int repeat_leave_entry(const struct service_call *call, struct db_txn *tx
 	Biomatch__V1__AuditEntry entry = lost_entry_of(call, event);
 	Biomatch__V1__AuditReplay replay = BIOMATCH__V1__AUDIT_REPLAY__INIT;
 	const bool erases = event->entry->action != LOST_ACTION(DEACTIVATE);
+	char *expired = (char *)(uintptr_t)bm_error_reason(BM_EEXPIRED);
 	uint8_t name[KEYS_PSEUDONYM_LEN];
 	int error = 0;
 
+	entry.reasons = &expired;
+	entry.n_reasons = event->entry->has_expired;
 	if (*change->encounter.id) {
 		error = audit_pseudonym(service->options.keys, change->gallery, change->subject,
 					change->encounter.id, name);
@@ -309,6 +313,21 @@ static int repeat_for_gallery(struct service_call *call, struct db_txn *txn,
 			       error == BM_EHELD ? LOST_TASK(HELD) : LOST_TASK(UNCLEAR), out);
 }
 
+/* The store may never have had the subject, and an import would enrol it all the same. */
+static int repeat_mark(const struct service_call *call, struct db_txn *txn,
+		       const struct lost_event *event)
+{
+	const Biomatch__V1__LostEntry *entry = event->entry;
+	struct marks_loss loss = {MARKS_LOSS_OF(entry), .at_ms = event->latest_ms,
+				  .subject_stays = entry->subject_stays};
+
+	if (entry->action == LOST_ACTION(ERASE))
+		loss.cause = entry->has_expired ? MARKS_EXPIRED : MARKS_DELETED;
+	else if (entry->action == LOST_ACTION(MOVE) || entry->n_left_galleries)
+		loss.cause = MARKS_MOVED;
+	return event->is_lost ? marks_note(call->service, txn, &loss) : 0;
+}
+
 static int repeat_apply(struct service_call *call, struct db_txn *txn, struct outcome *outcome)
 {
 	const Biomatch__V1__RepeatErasuresRequest *request = CALL_REQUEST(call, RepeatErasures);
@@ -341,6 +360,8 @@ static int repeat_apply(struct service_call *call, struct db_txn *txn, struct ou
 			error = repeat_for_protection(call, txn, event, out);
 		else if (!event->protection && event->is_lost && !lost->people)
 			error = repeat_for_gallery(call, txn, event, out);
+		if (!error && !request->dry_run)
+			error = repeat_mark(call, txn, event);
 	}
 	outcome->verdict = request->dry_run ? "DRY_RUN" : NULL;
 	outcome->listed = out->n_tasks;

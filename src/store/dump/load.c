@@ -214,6 +214,24 @@ static void load_note_unfit(const Biomatch__V1__DumpGallery *from, struct galler
 	memcpy(out->digest, from->model_digest.data, sizeof(out->digest));
 }
 
+/* A mark of erasure has only a pseudonym, which means nothing under another key. */
+static int load_note_unmarked(struct loader *loader, const struct gallery_info *gallery)
+{
+	char name[GALLERY_ITEM_MAX + 1];
+	uint8_t owner[REQUESTS_OWNER_LEN];
+	const struct gallery_change change = {.kind = GALLERY_ITEM,
+					      .matter = name,
+					      .image = bytes_of_text("-"),
+					      .owners = owner,
+					      .n_owners = 1,
+					      .now_ms = loader->now_ms};
+	struct gallery_outcome outcome;
+
+	kind_name_unmarked(gallery->id, name);
+	return gallery_owner(loader->store, &loader->txn, gallery->name, NULL, owner)
+		       ?: load_apply(loader, &change, &outcome);
+}
+
 static int load_gallery(struct loader *loader, const Biomatch__V1__DumpGallery *from)
 {
 	struct gallery_change change = {.kind = GALLERY_CREATE};
@@ -234,6 +252,8 @@ static int load_gallery(struct loader *loader, const Biomatch__V1__DumpGallery *
 		load_note_unfit(from, &loader->stream.counts.unfit);
 	if (!error && from->id_rule)
 		error = load_id_rule(loader, &change, from->id_rule);
+	if (!error)
+		error = load_note_unmarked(loader, &outcome.gallery);
 	if (error)
 		return error;
 	loader->gallery = outcome.gallery;

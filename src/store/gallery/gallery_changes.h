@@ -150,6 +150,9 @@ int gallery_find_in(struct db_txn *txn, const char *name, struct gallery_info *o
 int gallery_encounter_in(struct gallery_store *store, struct db_txn *txn, const char *gallery,
 			 const char *subject, const char *encounter,
 			 struct gallery_encounter *out) BM_MUST_CHECK;
+/* When a subject's last encounter expired, if the store still has its mark; else 0. */
+int gallery_expired_at(struct gallery_store *store, struct db_txn *txn, const char *gallery,
+		       const char *subject, int64_t *out) BM_MUST_CHECK;
 /* As gallery_holds, inside a transaction. A subject that is not enrolled has none. */
 int gallery_holds_in(const struct gallery_store *store, struct db_txn *txn, const char *gallery,
 		     const char *subject, struct gallery_hold out[GALLERY_MAX_HOLDS],

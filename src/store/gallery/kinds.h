@@ -81,6 +81,7 @@ enum kind_model {
 #define KIND_TIME    "TTTTTTTTTTTT"
 /* What the name of a list's own item begins with. */
 #define KIND_LIST_PREFIX "expected/"
+#define KIND_UNMARKED    "unmarked/"
 
 struct kind {
 	const char *pattern; /* of an item's name, which may go on behind it; NULL for no item */
@@ -109,6 +110,8 @@ int kind_name_owners(const struct kind *kind, const uint8_t *owners, size_t n,
 		     char *name) BM_MUST_CHECK;
 /* The part KIND_PAIR for two owners, in whichever order. */
 void kind_name_pair(const uint8_t *one, const uint8_t *other, char *part);
+/* The name of the note that a gallery was loaded from a dump, which has no marks of erasure. */
+void kind_name_unmarked(uint32_t gallery, char out[GALLERY_ITEM_MAX + 1]);
 /* The part KIND_LIST for a list of a gallery, with a NUL behind it. */
 int kind_name_list(const struct keys *keys, const uint8_t gallery[REQUESTS_OWNER_LEN],
 		   const char *list, char out[sizeof(KIND_LIST)]) BM_MUST_CHECK;

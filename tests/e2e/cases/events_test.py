@@ -191,9 +191,9 @@ class PairTest(Pair):
         self.delete(self.a, "first", "gone")
         self.in_step()
         self.assertEqual(story(self.b.office, "first"), ["GAP_OTHER_NODES", "GAP_ERASED", "GAP_RESTORED"])
-        for site, erased, is_restored in (self.a, 1, False), (self.b, 0, True):
+        for site in self.a, self.b:
             found = send(site.lane, "FindErasures", purpose="gate", gallery="people", rows=[{"subject_id": "first"}])
-            self.assertEqual((len(found.erased), found.other_nodes, found.entries_lost), (erased, True, is_restored))
+            self.assertEqual((len(found.erased), found.other_nodes, found.entries_lost), (1, False, False))
         self.a.stop()
         self.assertEqual(self.b.ask("standby", "promote", "--force").returncode, 0)
         self.assertTrue(send(self.b.office, "QueryAudit", purpose="office").coverage.unknown_daemons)

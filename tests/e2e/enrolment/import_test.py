@@ -198,7 +198,7 @@ class ImportTest(Served):
     def left_out(self, *options: str) -> dict[str, str]:
         """Returns why a dry run omits each file. A purpose that may not read omits the same, and learns no more."""
         said = self.enrol("--dry-run", *options, purpose="careful", status=3)
-        why = dict(re.findall(r"^(.*): (.*) at 2\S+, and is left out$", said, re.M))
+        why = dict(re.findall(r"^(.*): (.*) at 2\S+(?: this one has no later date,)? and is left out$", said, re.M))
         said = self.enrol("--dry-run", *options, purpose="blind", status=3)
         self.assertEqual(set(re.findall(r"^(.*): \S+ or this picture was erased earlier, and is left out$", said, re.M)), set(why))
         return why
@@ -227,12 +227,12 @@ class ImportTest(Served):
         self.assertEqual(self.counts(purpose="careful"), (0, 3, 0))
         self.change("DeleteSubject", "A")
         self.cli("enrol", "people", "A", "photos/A/1", purpose="careful")
-        self.assertNotIn("deleted", self.enrol(purpose="careful"))
+        self.assertEqual(self.left_out(), {"A/2": "a picture of A was deleted"})
+        os.unlink(self.path("photos/A/2"))
 
-        deleted = self.change("DeleteSubject", "B").receipt.sequence
+        self.change("DeleteSubject", "B")
         asked: dict[str, Any] = {"gallery": "people", "rows": [{"subject_id": name} for name in ("A", "B", "never")]}
-        for resume_at, rows in (0, [1]), (deleted, [1]), (deleted - 1, []):
-            self.assertEqual([one.row for one in send(self.lane, "FindErasures", purpose="gate", resume_at=resume_at, **asked).erased], rows)
+        self.assertEqual([one.row for one in send(self.lane, "FindErasures", purpose="gate", **asked).erased], [1])
         self.assertEqual(list(send(self.lane, "FindErasures", purpose="blind", **asked).erased), [enrolment.ErasedRow(row=1)])
         for purpose in "stage", "reader":
             self.refused(grpc.StatusCode.PERMISSION_DENIED, "PURPOSE_DENIED", "", send, self.lane, "FindErasures", purpose=purpose, **asked)
@@ -248,7 +248,8 @@ class ImportTest(Served):
         self.assertEqual(self.ask(self.daemon, "audit", "export", self.path("export")), 0)
         head = json.loads(run(BUILD + "/biomatch", "audit", "verify", "export", "--public-key=audit.pem", "--json", cwd=self.dir).stdout)["head"]
         self.assertEqual(self.ask(self.daemon, "audit", "prune", head), 0)
-        self.assertRegex(self.enrol(purpose="careful"), "(?s)created +1.*not checked +erasures whose audit entries were pruned")
+        self.assertEqual(self.left_out(), {"B/1": "B was deleted"})
+        self.assertNotIn("not checked", self.enrol(purpose="careful", status=3))
 
     def test_a_flat_folder_under_a_purpose_that_only_enrols(self) -> None:
         self.put("A", "B")
@@ -289,8 +290,12 @@ class ImportTest(Served):
         self.put("K1/2", "STAYS/3", "VISITOR/2", "HEIR/2")
         self.assertEqual(self.left_out(), {
             **{name + "/1": name + " was merged or moved away" for name in ("MERGED", "MOVED", "PLACED")},
-            "EMPTIED/1": "EMPTIED was deleted", "STAYS/1": "this picture of STAYS was deleted", "VISITOR/1": "this picture of VISITOR expired",
+            "EMPTIED/1": "EMPTIED was deleted", "STAYS/1": "this picture of STAYS was deleted", "STAYS/3": "a picture of STAYS was deleted",
+            **dict.fromkeys(("VISITOR/1", "VISITOR/2"), "a picture of VISITOR expired"),
             "k-1/1": "k-1 was deleted", "K1/2": "K1 was deleted", "n-2/1": "n-2 was deleted"})
+        wait_for(lambda begun=int(time.time()): int(time.time()) > begun, "a second after the last loss")
+        newer = self.left_out("--captured=" + time.strftime("%FT%TZ", time.gmtime(time.time())))
+        self.assertEqual(newer.keys(), {"MERGED/1", "MOVED/1", "PLACED/1", "EMPTIED/1", "STAYS/1", "k-1/1", "K1/2", "n-2/1"})
         self.assertNotIn("erased", self.cli("enrol", "others", "photos", "--dry-run", purpose="careful"))
 
     def test_obstacles_that_are_gone(self) -> None:

@@ -5,7 +5,7 @@ import uuid
 import grpc
 
 from harness import wait_for
-from messages import admin, cases, common, enrolment, lanes, matching, officers
+from messages import common, methods
 from served import POLICY, Client, picture, told
 
 DESK = """  - {name: %s, legal_basis: test, classes: [admin], galleries: ["*"], priority: bulk, target_fmr: %s, target_fpir: 0.1, gallery_size: 100,
@@ -15,7 +15,7 @@ DESK = """  - {name: %s, legal_basis: test, classes: [admin], galleries: ["*"], 
 CASES = "cases: {open: [duplicate], keep: 1d, keep_image: true}"
 STANDBY = "  - {name: standby, legal_basis: test, classes: [standby], operations: [follow], priority: bulk}\n"
 RECORDS_POLICY = POLICY + STANDBY + DESK % ("desk", 0.0001, ", expect", CASES) + DESK % ("arrival", 0.0001, "", "supersede: true")
-SERVICES = {"Admin": admin, "Case": cases, "Enrolment": enrolment, "Lane": lanes, "Matching": matching, "Officer": officers}
+METHODS = methods()
 
 
 def make_keys(place):
@@ -29,11 +29,10 @@ class Desk:
         self.place, self.client = place, Client(place, port, "admin")
 
     def __call__(self, path, /, **fields):
-        service, method = path.split(".")
-        request, response = (getattr(SERVICES[service], method + end) for end in ("Request", "Response"))
+        full_path, request, response = METHODS[path.split(".")[1]]
         usual = {"purpose": "desk", "gallery": "people", "galleries": ["people"], "request_id": str(uuid.uuid4())}
         fields = {**{name: value for name, value in usual.items() if name in request.DESCRIPTOR.fields_by_name}, **fields}
-        return wait_for(lambda: self.answer("/biomatch.v1.%sService/%s" % (service, method), request(**fields), response), path)
+        return wait_for(lambda: self.answer(full_path, request(**fields), response), path)
 
     def answer(self, *call):
         """None if the call has to be sent again, as while a shared log is slow."""

@@ -3501,10 +3501,12 @@ type ImportRow struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The subject, in any spelling that the gallery's rule accepts.
 	SubjectId string `protobuf:"bytes,1,opt,name=subject_id,json=subjectId,proto3" json:"subject_id,omitempty"`
-	// Empty to ask only about the subject. Otherwise the erasure of this encounter is found even if the
-	// subject is enrolled, and erasures of other encounters are ignored. A purpose without `read` should
-	// always set this; it also learns of a subject whose last encounter was deleted or moved.
-	EncounterId   string `protobuf:"bytes,2,opt,name=encounter_id,json=encounterId,proto3" json:"encounter_id,omitempty"`
+	// Empty to ask only about the subject. Otherwise the row is also named if its subject is enrolled, has
+	// lost a picture, and does not have this encounter. A purpose without `read` should always set this.
+	EncounterId string `protobuf:"bytes,2,opt,name=encounter_id,json=encounterId,proto3" json:"encounter_id,omitempty"`
+	// When the picture was captured; unset if that is not known. A picture from after its subject's last
+	// loss is not named, unless the subject itself was erased.
+	CapturedAt    *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=captured_at,json=capturedAt,proto3" json:"captured_at,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3553,6 +3555,13 @@ func (x *ImportRow) GetEncounterId() string {
 	return ""
 }
 
+func (x *ImportRow) GetCapturedAt() *timestamppb.Timestamp {
+	if x != nil {
+		return x.CapturedAt
+	}
+	return nil
+}
+
 // Asks which rows were erased from a gallery, and are not stored now.
 type FindErasuresRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -3562,8 +3571,10 @@ type FindErasuresRequest struct {
 	Gallery string `protobuf:"bytes,2,opt,name=gallery,proto3" json:"gallery,omitempty"`
 	// At most 2,200 rows.
 	Rows []*ImportRow `protobuf:"bytes,3,rep,name=rows,proto3" json:"rows,omitempty"`
-	// From the previous response, to continue with older entries; 0 to begin.
+	// From the previous response; 0 to begin.
 	ResumeAt uint64 `protobuf:"varint,4,opt,name=resume_at,json=resumeAt,proto3" json:"resume_at,omitempty"`
+	// True to accept what `needs_confirm` reports, so that later responses no longer do.
+	Confirm bool `protobuf:"varint,5,opt,name=confirm,proto3" json:"confirm,omitempty"`
 	// From FinishSignIn, if the officer has signed in with the provider.
 	Session       string `protobuf:"bytes,14,opt,name=session,proto3" json:"session,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -3628,6 +3639,13 @@ func (x *FindErasuresRequest) GetResumeAt() uint64 {
 	return 0
 }
 
+func (x *FindErasuresRequest) GetConfirm() bool {
+	if x != nil {
+		return x.Confirm
+	}
+	return false
+}
+
 func (x *FindErasuresRequest) GetSession() string {
 	if x != nil {
 		return x.Session
@@ -3644,8 +3662,10 @@ type ErasedRow struct {
 	Cause ErasureCause `protobuf:"varint,2,opt,name=cause,proto3,enum=biomatch.v1.ErasureCause" json:"cause,omitempty"`
 	// When that was.
 	ErasedAt *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=erased_at,json=erasedAt,proto3" json:"erased_at,omitempty"`
-	// True if the subject is enrolled, and only the encounter is gone.
-	SubjectStays  bool `protobuf:"varint,4,opt,name=subject_stays,json=subjectStays,proto3" json:"subject_stays,omitempty"`
+	// True if the subject is not erased, and has only lost a picture.
+	SubjectStays bool `protobuf:"varint,4,opt,name=subject_stays,json=subjectStays,proto3" json:"subject_stays,omitempty"`
+	// True if that picture had the row's encounter id. Otherwise the row is only not known to be newer.
+	IsSamePicture bool `protobuf:"varint,5,opt,name=is_same_picture,json=isSamePicture,proto3" json:"is_same_picture,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3708,22 +3728,33 @@ func (x *ErasedRow) GetSubjectStays() bool {
 	return false
 }
 
-// The erasures that the audit log has.
+func (x *ErasedRow) GetIsSamePicture() bool {
+	if x != nil {
+		return x.IsSamePicture
+	}
+	return false
+}
+
+// The rows to leave out.
 type FindErasuresResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Newest first. A continued search may name a row again, with an older erasure.
+	// In the order of the request.
 	Erased []*ErasedRow `protobuf:"bytes,1,rep,name=erased,proto3" json:"erased,omitempty"`
-	// If this is not 0, the search has paused after a second. Repeat the request with this value.
+	// If this is not 0, the marks of erasures before an upgrade are still being made. Repeat the request
+	// with this value.
 	ResumeAt uint64 `protobuf:"varint,2,opt,name=resume_at,json=resumeAt,proto3" json:"resume_at,omitempty"`
 	// Always true. The caller should send these rows only if its user asks for that.
 	// Enrol itself does not refuse them.
 	LeaveOut bool `protobuf:"varint,3,opt,name=leave_out,json=leaveOut,proto3" json:"leave_out,omitempty"`
-	// True if older entries were pruned.
+	// True if erasures before 2.1.0 have no marks, because their audit entries were pruned.
 	Pruned bool `protobuf:"varint,4,opt,name=pruned,proto3" json:"pruned,omitempty"`
-	// True if the erasures of another daemon may be missing.
+	// The same if they were made by a former leader, or by a node whose audit log is not here.
 	OtherNodes bool `protobuf:"varint,5,opt,name=other_nodes,json=otherNodes,proto3" json:"other_nodes,omitempty"`
-	// True if entries are damaged, or were lost in a restore.
+	// The same if their entries are damaged.
 	EntriesLost bool `protobuf:"varint,6,opt,name=entries_lost,json=entriesLost,proto3" json:"entries_lost,omitempty"`
+	// True if the gallery was loaded from a dump, so that earlier erasures are not known. The caller should
+	// send rows only if its user confirms that.
+	NeedsConfirm bool `protobuf:"varint,7,opt,name=needs_confirm,json=needsConfirm,proto3" json:"needs_confirm,omitempty"`
 	// The entry that this call left in the audit log. It names no subject.
 	Receipt       *Receipt `protobuf:"bytes,15,opt,name=receipt,proto3" json:"receipt,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -3798,6 +3829,13 @@ func (x *FindErasuresResponse) GetOtherNodes() bool {
 func (x *FindErasuresResponse) GetEntriesLost() bool {
 	if x != nil {
 		return x.EntriesLost
+	}
+	return false
+}
+
+func (x *FindErasuresResponse) GetNeedsConfirm() bool {
+	if x != nil {
+		return x.NeedsConfirm
 	}
 	return false
 }
@@ -4689,22 +4727,26 @@ const file_biomatch_v1_enrolment_service_proto_rawDesc = "" +
 	"\x14ListRenewalsResponse\x120\n" +
 	"\brenewals\x18\x01 \x03(\v2\x14.biomatch.v1.RenewalR\brenewals\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12.\n" +
-	"\areceipt\x18\x0f \x01(\v2\x14.biomatch.v1.ReceiptR\areceipt\"M\n" +
+	"\areceipt\x18\x0f \x01(\v2\x14.biomatch.v1.ReceiptR\areceipt\"\x8a\x01\n" +
 	"\tImportRow\x12\x1d\n" +
 	"\n" +
 	"subject_id\x18\x01 \x01(\tR\tsubjectId\x12!\n" +
-	"\fencounter_id\x18\x02 \x01(\tR\vencounterId\"\xac\x01\n" +
+	"\fencounter_id\x18\x02 \x01(\tR\vencounterId\x12;\n" +
+	"\vcaptured_at\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
+	"capturedAt\"\xc6\x01\n" +
 	"\x13FindErasuresRequest\x12\x18\n" +
 	"\apurpose\x18\x01 \x01(\tR\apurpose\x12\x18\n" +
 	"\agallery\x18\x02 \x01(\tR\agallery\x12*\n" +
 	"\x04rows\x18\x03 \x03(\v2\x16.biomatch.v1.ImportRowR\x04rows\x12\x1b\n" +
 	"\tresume_at\x18\x04 \x01(\x04R\bresumeAt\x12\x18\n" +
-	"\asession\x18\x0e \x01(\tR\asession\"\xac\x01\n" +
+	"\aconfirm\x18\x05 \x01(\bR\aconfirm\x12\x18\n" +
+	"\asession\x18\x0e \x01(\tR\asession\"\xd4\x01\n" +
 	"\tErasedRow\x12\x10\n" +
 	"\x03row\x18\x01 \x01(\rR\x03row\x12/\n" +
 	"\x05cause\x18\x02 \x01(\x0e2\x19.biomatch.v1.ErasureCauseR\x05cause\x127\n" +
 	"\terased_at\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\berasedAt\x12#\n" +
-	"\rsubject_stays\x18\x04 \x01(\bR\fsubjectStays\"\x8c\x02\n" +
+	"\rsubject_stays\x18\x04 \x01(\bR\fsubjectStays\x12&\n" +
+	"\x0fis_same_picture\x18\x05 \x01(\bR\risSamePicture\"\xb1\x02\n" +
 	"\x14FindErasuresResponse\x12.\n" +
 	"\x06erased\x18\x01 \x03(\v2\x16.biomatch.v1.ErasedRowR\x06erased\x12\x1b\n" +
 	"\tresume_at\x18\x02 \x01(\x04R\bresumeAt\x12\x1b\n" +
@@ -4712,7 +4754,8 @@ const file_biomatch_v1_enrolment_service_proto_rawDesc = "" +
 	"\x06pruned\x18\x04 \x01(\bR\x06pruned\x12\x1f\n" +
 	"\vother_nodes\x18\x05 \x01(\bR\n" +
 	"otherNodes\x12!\n" +
-	"\fentries_lost\x18\x06 \x01(\bR\ventriesLost\x12.\n" +
+	"\fentries_lost\x18\x06 \x01(\bR\ventriesLost\x12#\n" +
+	"\rneeds_confirm\x18\a \x01(\bR\fneedsConfirm\x12.\n" +
 	"\areceipt\x18\x0f \x01(\v2\x14.biomatch.v1.ReceiptR\areceipt\"G\n" +
 	"\x11PlanImportRequest\x12\x18\n" +
 	"\apurpose\x18\x01 \x01(\tR\apurpose\x12\x18\n" +
@@ -4955,62 +4998,63 @@ var file_biomatch_v1_enrolment_service_proto_depIdxs = []int32{
 	51, // 56: biomatch.v1.Renewal.noted_at:type_name -> google.protobuf.Timestamp
 	38, // 57: biomatch.v1.ListRenewalsResponse.renewals:type_name -> biomatch.v1.Renewal
 	63, // 58: biomatch.v1.ListRenewalsResponse.receipt:type_name -> biomatch.v1.Receipt
-	40, // 59: biomatch.v1.FindErasuresRequest.rows:type_name -> biomatch.v1.ImportRow
-	2,  // 60: biomatch.v1.ErasedRow.cause:type_name -> biomatch.v1.ErasureCause
-	51, // 61: biomatch.v1.ErasedRow.erased_at:type_name -> google.protobuf.Timestamp
-	42, // 62: biomatch.v1.FindErasuresResponse.erased:type_name -> biomatch.v1.ErasedRow
-	63, // 63: biomatch.v1.FindErasuresResponse.receipt:type_name -> biomatch.v1.Receipt
-	45, // 64: biomatch.v1.PlanImportResponse.pack_limit:type_name -> biomatch.v1.SearchLimit
-	45, // 65: biomatch.v1.PlanImportResponse.measured_limit:type_name -> biomatch.v1.SearchLimit
-	63, // 66: biomatch.v1.PlanImportResponse.receipt:type_name -> biomatch.v1.Receipt
-	52, // 67: biomatch.v1.ExamineFileRequest.reference:type_name -> biomatch.v1.Probe
-	4,  // 68: biomatch.v1.ExamineFileResponse.known:type_name -> biomatch.v1.Encounter
-	3,  // 69: biomatch.v1.ExamineFileResponse.likeness:type_name -> biomatch.v1.Likeness
-	63, // 70: biomatch.v1.ExamineFileResponse.receipt:type_name -> biomatch.v1.Receipt
-	63, // 71: biomatch.v1.CompareFilesResponse.receipt:type_name -> biomatch.v1.Receipt
-	6,  // 72: biomatch.v1.EnrolmentService.Enrol:input_type -> biomatch.v1.EnrolRequest
-	8,  // 73: biomatch.v1.EnrolmentService.BulkEnrol:input_type -> biomatch.v1.BulkEnrolRequest
-	11, // 74: biomatch.v1.EnrolmentService.GetSubject:input_type -> biomatch.v1.GetSubjectRequest
-	13, // 75: biomatch.v1.EnrolmentService.GetImage:input_type -> biomatch.v1.GetImageRequest
-	15, // 76: biomatch.v1.EnrolmentService.DeleteEncounter:input_type -> biomatch.v1.DeleteEncounterRequest
-	17, // 77: biomatch.v1.EnrolmentService.DeleteSubject:input_type -> biomatch.v1.DeleteSubjectRequest
-	19, // 78: biomatch.v1.EnrolmentService.UpdateEncounter:input_type -> biomatch.v1.UpdateEncounterRequest
-	21, // 79: biomatch.v1.EnrolmentService.UpdateEncounterStatus:input_type -> biomatch.v1.UpdateEncounterStatusRequest
-	23, // 80: biomatch.v1.EnrolmentService.UpdateEncounterGalleries:input_type -> biomatch.v1.UpdateEncounterGalleriesRequest
-	25, // 81: biomatch.v1.EnrolmentService.MoveEncounter:input_type -> biomatch.v1.MoveEncounterRequest
-	27, // 82: biomatch.v1.EnrolmentService.MergeSubjects:input_type -> biomatch.v1.MergeSubjectsRequest
-	29, // 83: biomatch.v1.EnrolmentService.ListSubjects:input_type -> biomatch.v1.ListSubjectsRequest
-	32, // 84: biomatch.v1.EnrolmentService.CheckSubjects:input_type -> biomatch.v1.CheckSubjectsRequest
-	35, // 85: biomatch.v1.EnrolmentService.ReadTemplate:input_type -> biomatch.v1.ReadTemplateRequest
-	37, // 86: biomatch.v1.EnrolmentService.ListRenewals:input_type -> biomatch.v1.ListRenewalsRequest
-	41, // 87: biomatch.v1.EnrolmentService.FindErasures:input_type -> biomatch.v1.FindErasuresRequest
-	44, // 88: biomatch.v1.EnrolmentService.PlanImport:input_type -> biomatch.v1.PlanImportRequest
-	47, // 89: biomatch.v1.EnrolmentService.ExamineFile:input_type -> biomatch.v1.ExamineFileRequest
-	49, // 90: biomatch.v1.EnrolmentService.CompareFiles:input_type -> biomatch.v1.CompareFilesRequest
-	7,  // 91: biomatch.v1.EnrolmentService.Enrol:output_type -> biomatch.v1.EnrolResponse
-	10, // 92: biomatch.v1.EnrolmentService.BulkEnrol:output_type -> biomatch.v1.BulkEnrolResponse
-	12, // 93: biomatch.v1.EnrolmentService.GetSubject:output_type -> biomatch.v1.GetSubjectResponse
-	14, // 94: biomatch.v1.EnrolmentService.GetImage:output_type -> biomatch.v1.GetImageResponse
-	16, // 95: biomatch.v1.EnrolmentService.DeleteEncounter:output_type -> biomatch.v1.DeleteEncounterResponse
-	18, // 96: biomatch.v1.EnrolmentService.DeleteSubject:output_type -> biomatch.v1.DeleteSubjectResponse
-	20, // 97: biomatch.v1.EnrolmentService.UpdateEncounter:output_type -> biomatch.v1.UpdateEncounterResponse
-	22, // 98: biomatch.v1.EnrolmentService.UpdateEncounterStatus:output_type -> biomatch.v1.UpdateEncounterStatusResponse
-	24, // 99: biomatch.v1.EnrolmentService.UpdateEncounterGalleries:output_type -> biomatch.v1.UpdateEncounterGalleriesResponse
-	26, // 100: biomatch.v1.EnrolmentService.MoveEncounter:output_type -> biomatch.v1.MoveEncounterResponse
-	28, // 101: biomatch.v1.EnrolmentService.MergeSubjects:output_type -> biomatch.v1.MergeSubjectsResponse
-	31, // 102: biomatch.v1.EnrolmentService.ListSubjects:output_type -> biomatch.v1.ListSubjectsResponse
-	34, // 103: biomatch.v1.EnrolmentService.CheckSubjects:output_type -> biomatch.v1.CheckSubjectsResponse
-	36, // 104: biomatch.v1.EnrolmentService.ReadTemplate:output_type -> biomatch.v1.ReadTemplateResponse
-	39, // 105: biomatch.v1.EnrolmentService.ListRenewals:output_type -> biomatch.v1.ListRenewalsResponse
-	43, // 106: biomatch.v1.EnrolmentService.FindErasures:output_type -> biomatch.v1.FindErasuresResponse
-	46, // 107: biomatch.v1.EnrolmentService.PlanImport:output_type -> biomatch.v1.PlanImportResponse
-	48, // 108: biomatch.v1.EnrolmentService.ExamineFile:output_type -> biomatch.v1.ExamineFileResponse
-	50, // 109: biomatch.v1.EnrolmentService.CompareFiles:output_type -> biomatch.v1.CompareFilesResponse
-	91, // [91:110] is the sub-list for method output_type
-	72, // [72:91] is the sub-list for method input_type
-	72, // [72:72] is the sub-list for extension type_name
-	72, // [72:72] is the sub-list for extension extendee
-	0,  // [0:72] is the sub-list for field type_name
+	51, // 59: biomatch.v1.ImportRow.captured_at:type_name -> google.protobuf.Timestamp
+	40, // 60: biomatch.v1.FindErasuresRequest.rows:type_name -> biomatch.v1.ImportRow
+	2,  // 61: biomatch.v1.ErasedRow.cause:type_name -> biomatch.v1.ErasureCause
+	51, // 62: biomatch.v1.ErasedRow.erased_at:type_name -> google.protobuf.Timestamp
+	42, // 63: biomatch.v1.FindErasuresResponse.erased:type_name -> biomatch.v1.ErasedRow
+	63, // 64: biomatch.v1.FindErasuresResponse.receipt:type_name -> biomatch.v1.Receipt
+	45, // 65: biomatch.v1.PlanImportResponse.pack_limit:type_name -> biomatch.v1.SearchLimit
+	45, // 66: biomatch.v1.PlanImportResponse.measured_limit:type_name -> biomatch.v1.SearchLimit
+	63, // 67: biomatch.v1.PlanImportResponse.receipt:type_name -> biomatch.v1.Receipt
+	52, // 68: biomatch.v1.ExamineFileRequest.reference:type_name -> biomatch.v1.Probe
+	4,  // 69: biomatch.v1.ExamineFileResponse.known:type_name -> biomatch.v1.Encounter
+	3,  // 70: biomatch.v1.ExamineFileResponse.likeness:type_name -> biomatch.v1.Likeness
+	63, // 71: biomatch.v1.ExamineFileResponse.receipt:type_name -> biomatch.v1.Receipt
+	63, // 72: biomatch.v1.CompareFilesResponse.receipt:type_name -> biomatch.v1.Receipt
+	6,  // 73: biomatch.v1.EnrolmentService.Enrol:input_type -> biomatch.v1.EnrolRequest
+	8,  // 74: biomatch.v1.EnrolmentService.BulkEnrol:input_type -> biomatch.v1.BulkEnrolRequest
+	11, // 75: biomatch.v1.EnrolmentService.GetSubject:input_type -> biomatch.v1.GetSubjectRequest
+	13, // 76: biomatch.v1.EnrolmentService.GetImage:input_type -> biomatch.v1.GetImageRequest
+	15, // 77: biomatch.v1.EnrolmentService.DeleteEncounter:input_type -> biomatch.v1.DeleteEncounterRequest
+	17, // 78: biomatch.v1.EnrolmentService.DeleteSubject:input_type -> biomatch.v1.DeleteSubjectRequest
+	19, // 79: biomatch.v1.EnrolmentService.UpdateEncounter:input_type -> biomatch.v1.UpdateEncounterRequest
+	21, // 80: biomatch.v1.EnrolmentService.UpdateEncounterStatus:input_type -> biomatch.v1.UpdateEncounterStatusRequest
+	23, // 81: biomatch.v1.EnrolmentService.UpdateEncounterGalleries:input_type -> biomatch.v1.UpdateEncounterGalleriesRequest
+	25, // 82: biomatch.v1.EnrolmentService.MoveEncounter:input_type -> biomatch.v1.MoveEncounterRequest
+	27, // 83: biomatch.v1.EnrolmentService.MergeSubjects:input_type -> biomatch.v1.MergeSubjectsRequest
+	29, // 84: biomatch.v1.EnrolmentService.ListSubjects:input_type -> biomatch.v1.ListSubjectsRequest
+	32, // 85: biomatch.v1.EnrolmentService.CheckSubjects:input_type -> biomatch.v1.CheckSubjectsRequest
+	35, // 86: biomatch.v1.EnrolmentService.ReadTemplate:input_type -> biomatch.v1.ReadTemplateRequest
+	37, // 87: biomatch.v1.EnrolmentService.ListRenewals:input_type -> biomatch.v1.ListRenewalsRequest
+	41, // 88: biomatch.v1.EnrolmentService.FindErasures:input_type -> biomatch.v1.FindErasuresRequest
+	44, // 89: biomatch.v1.EnrolmentService.PlanImport:input_type -> biomatch.v1.PlanImportRequest
+	47, // 90: biomatch.v1.EnrolmentService.ExamineFile:input_type -> biomatch.v1.ExamineFileRequest
+	49, // 91: biomatch.v1.EnrolmentService.CompareFiles:input_type -> biomatch.v1.CompareFilesRequest
+	7,  // 92: biomatch.v1.EnrolmentService.Enrol:output_type -> biomatch.v1.EnrolResponse
+	10, // 93: biomatch.v1.EnrolmentService.BulkEnrol:output_type -> biomatch.v1.BulkEnrolResponse
+	12, // 94: biomatch.v1.EnrolmentService.GetSubject:output_type -> biomatch.v1.GetSubjectResponse
+	14, // 95: biomatch.v1.EnrolmentService.GetImage:output_type -> biomatch.v1.GetImageResponse
+	16, // 96: biomatch.v1.EnrolmentService.DeleteEncounter:output_type -> biomatch.v1.DeleteEncounterResponse
+	18, // 97: biomatch.v1.EnrolmentService.DeleteSubject:output_type -> biomatch.v1.DeleteSubjectResponse
+	20, // 98: biomatch.v1.EnrolmentService.UpdateEncounter:output_type -> biomatch.v1.UpdateEncounterResponse
+	22, // 99: biomatch.v1.EnrolmentService.UpdateEncounterStatus:output_type -> biomatch.v1.UpdateEncounterStatusResponse
+	24, // 100: biomatch.v1.EnrolmentService.UpdateEncounterGalleries:output_type -> biomatch.v1.UpdateEncounterGalleriesResponse
+	26, // 101: biomatch.v1.EnrolmentService.MoveEncounter:output_type -> biomatch.v1.MoveEncounterResponse
+	28, // 102: biomatch.v1.EnrolmentService.MergeSubjects:output_type -> biomatch.v1.MergeSubjectsResponse
+	31, // 103: biomatch.v1.EnrolmentService.ListSubjects:output_type -> biomatch.v1.ListSubjectsResponse
+	34, // 104: biomatch.v1.EnrolmentService.CheckSubjects:output_type -> biomatch.v1.CheckSubjectsResponse
+	36, // 105: biomatch.v1.EnrolmentService.ReadTemplate:output_type -> biomatch.v1.ReadTemplateResponse
+	39, // 106: biomatch.v1.EnrolmentService.ListRenewals:output_type -> biomatch.v1.ListRenewalsResponse
+	43, // 107: biomatch.v1.EnrolmentService.FindErasures:output_type -> biomatch.v1.FindErasuresResponse
+	46, // 108: biomatch.v1.EnrolmentService.PlanImport:output_type -> biomatch.v1.PlanImportResponse
+	48, // 109: biomatch.v1.EnrolmentService.ExamineFile:output_type -> biomatch.v1.ExamineFileResponse
+	50, // 110: biomatch.v1.EnrolmentService.CompareFiles:output_type -> biomatch.v1.CompareFilesResponse
+	92, // [92:111] is the sub-list for method output_type
+	73, // [73:92] is the sub-list for method input_type
+	73, // [73:73] is the sub-list for extension type_name
+	73, // [73:73] is the sub-list for extension extendee
+	0,  // [0:73] is the sub-list for field type_name
 }
 
 func init() { file_biomatch_v1_enrolment_service_proto_init() }

@@ -737,7 +737,9 @@ type LostEntry struct {
 	// As in AuditReplay; also true if the encounter had expired.
 	SubjectStays bool `protobuf:"varint,14,opt,name=subject_stays,json=subjectStays,proto3" json:"subject_stays,omitempty"`
 	// Of HOLD and RELEASE: the SHA-256 of the matter, which is the first of AuditEntry.inputs.
-	Matter        []byte `protobuf:"bytes,15,opt,name=matter,proto3" json:"matter,omitempty"`
+	Matter []byte `protobuf:"bytes,15,opt,name=matter,proto3" json:"matter,omitempty"`
+	// Of ERASE: true if the encounter had expired. Its mark then ends after 90 days.
+	HasExpired    bool `protobuf:"varint,16,opt,name=has_expired,json=hasExpired,proto3" json:"has_expired,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -875,6 +877,13 @@ func (x *LostEntry) GetMatter() []byte {
 		return x.Matter
 	}
 	return nil
+}
+
+func (x *LostEntry) GetHasExpired() bool {
+	if x != nil {
+		return x.HasExpired
+	}
+	return false
 }
 
 // Asks to repeat erasures. A gallery that was deleted is deleted again once it is empty.
@@ -1223,7 +1232,7 @@ const file_biomatch_v1_recovery_service_proto_rawDesc = "" +
 	"\x16FindPseudonymsResponse\x121\n" +
 	"\x05found\x18\x01 \x03(\v2\x1b.biomatch.v1.FoundPseudonymR\x05found\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\fR\rnextPageToken\x12.\n" +
-	"\areceipt\x18\x0f \x01(\v2\x14.biomatch.v1.ReceiptR\areceipt\"\x9a\x04\n" +
+	"\areceipt\x18\x0f \x01(\v2\x14.biomatch.v1.ReceiptR\areceipt\"\xbb\x04\n" +
 	"\tLostEntry\x12.\n" +
 	"\areceipt\x18\x01 \x01(\v2\x14.biomatch.v1.ReceiptR\areceipt\x12/\n" +
 	"\x06action\x18\x02 \x01(\x0e2\x17.biomatch.v1.LostActionR\x06action\x126\n" +
@@ -1240,7 +1249,9 @@ const file_biomatch_v1_recovery_service_proto_rawDesc = "" +
 	"\x06record\x18\f \x01(\fR\x06record\x12\x16\n" +
 	"\x06sealed\x18\r \x01(\tR\x06sealed\x12#\n" +
 	"\rsubject_stays\x18\x0e \x01(\bR\fsubjectStays\x12\x16\n" +
-	"\x06matter\x18\x0f \x01(\fR\x06matter\"\x92\x02\n" +
+	"\x06matter\x18\x0f \x01(\fR\x06matter\x12\x1f\n" +
+	"\vhas_expired\x18\x10 \x01(\bR\n" +
+	"hasExpired\"\x92\x02\n" +
 	"\x15RepeatErasuresRequest\x12\x18\n" +
 	"\apurpose\x18\x01 \x01(\tR\apurpose\x120\n" +
 	"\aentries\x18\x02 \x03(\v2\x16.biomatch.v1.LostEntryR\aentries\x12\x18\n" +

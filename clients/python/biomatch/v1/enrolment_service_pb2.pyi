@@ -1309,20 +1309,25 @@ class ImportRow(_protobuf.Message):
     """A row that an import is about to send."""
     SUBJECT_ID_FIELD_NUMBER: _t.ClassVar[int]
     ENCOUNTER_ID_FIELD_NUMBER: _t.ClassVar[int]
+    CAPTURED_AT_FIELD_NUMBER: _t.ClassVar[int]
     subject_id: str
     """The subject, in any spelling that the gallery's rule accepts."""
     encounter_id: str
-    """Empty to ask only about the subject. Otherwise the erasure of this encounter is found even if the subject
-    is enrolled, and erasures of other encounters are ignored. A purpose without `read` should always set
-    this; it also learns of a subject whose last encounter was deleted or moved."""
+    """Empty to ask only about the subject. Otherwise the row is also named if its subject is enrolled, has lost
+    a picture, and does not have this encounter. A purpose without `read` should always set this."""
+    @property
+    def captured_at(self) -> _protobuf.Timestamp:
+        """When the picture was captured; unset if that is not known. A picture from after its subject's last loss is
+        not named, unless the subject itself was erased."""
     def __init__(
         self,
         *,
         subject_id: str | None = ...,
         encounter_id: str | None = ...,
+        captured_at: _protobuf.Timestamp | _types.TimestampDict | None = ...,
     ) -> None: ...
-    def HasField(self, field_name: _t.NoReturn) -> bool: ...
-    def ClearField(self, field_name: _t.Literal["subject_id", "encounter_id"]) -> None: ...
+    def HasField(self, field_name: _t.Literal["captured_at"]) -> bool: ...
+    def ClearField(self, field_name: _t.Literal["subject_id", "encounter_id", "captured_at"]) -> None: ...
 
 class FindErasuresRequest(_protobuf.Message):
     """Asks which rows were erased from a gallery, and are not stored now."""
@@ -1330,6 +1335,7 @@ class FindErasuresRequest(_protobuf.Message):
     GALLERY_FIELD_NUMBER: _t.ClassVar[int]
     ROWS_FIELD_NUMBER: _t.ClassVar[int]
     RESUME_AT_FIELD_NUMBER: _t.ClassVar[int]
+    CONFIRM_FIELD_NUMBER: _t.ClassVar[int]
     SESSION_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
     """The purpose under which the endpoint asks. It may be left out if only one fits."""
@@ -1339,7 +1345,9 @@ class FindErasuresRequest(_protobuf.Message):
     def rows(self) -> _protobuf.Messages[ImportRow]:
         """At most 2,200 rows."""
     resume_at: int
-    """From the previous response, to continue with older entries; 0 to begin."""
+    """From the previous response; 0 to begin."""
+    confirm: bool
+    """True to accept what `needs_confirm` reports, so that later responses no longer do."""
     session: str
     """From FinishSignIn, if the officer has signed in with the provider."""
     def __init__(
@@ -1349,10 +1357,11 @@ class FindErasuresRequest(_protobuf.Message):
         gallery: str | None = ...,
         rows: _t.Iterable[ImportRow | _types.ImportRowDict] | None = ...,
         resume_at: int | None = ...,
+        confirm: bool | None = ...,
         session: str | None = ...,
     ) -> None: ...
     def HasField(self, field_name: _t.NoReturn) -> bool: ...
-    def ClearField(self, field_name: _t.Literal["purpose", "gallery", "rows", "resume_at", "session"]) -> None: ...
+    def ClearField(self, field_name: _t.Literal["purpose", "gallery", "rows", "resume_at", "confirm", "session"]) -> None: ...
 
 class ErasedRow(_protobuf.Message):
     """The latest erasure of a row. A purpose without `read` gets only `row`."""
@@ -1360,6 +1369,7 @@ class ErasedRow(_protobuf.Message):
     CAUSE_FIELD_NUMBER: _t.ClassVar[int]
     ERASED_AT_FIELD_NUMBER: _t.ClassVar[int]
     SUBJECT_STAYS_FIELD_NUMBER: _t.ClassVar[int]
+    IS_SAME_PICTURE_FIELD_NUMBER: _t.ClassVar[int]
     row: int
     """The row's position in the request, from 0."""
     cause: ErasureCause
@@ -1368,7 +1378,9 @@ class ErasedRow(_protobuf.Message):
     def erased_at(self) -> _protobuf.Timestamp:
         """When that was."""
     subject_stays: bool
-    """True if the subject is enrolled, and only the encounter is gone."""
+    """True if the subject is not erased, and has only lost a picture."""
+    is_same_picture: bool
+    """True if that picture had the row's encounter id. Otherwise the row is only not known to be newer."""
     def __init__(
         self,
         *,
@@ -1376,33 +1388,39 @@ class ErasedRow(_protobuf.Message):
         cause: ErasureCause | _types.ErasureCauseName | None = ...,
         erased_at: _protobuf.Timestamp | _types.TimestampDict | None = ...,
         subject_stays: bool | None = ...,
+        is_same_picture: bool | None = ...,
     ) -> None: ...
     def HasField(self, field_name: _t.Literal["erased_at"]) -> bool: ...
-    def ClearField(self, field_name: _t.Literal["row", "cause", "erased_at", "subject_stays"]) -> None: ...
+    def ClearField(self, field_name: _t.Literal["row", "cause", "erased_at", "subject_stays", "is_same_picture"]) -> None: ...
 
 class FindErasuresResponse(_protobuf.Message):
-    """The erasures that the audit log has."""
+    """The rows to leave out."""
     ERASED_FIELD_NUMBER: _t.ClassVar[int]
     RESUME_AT_FIELD_NUMBER: _t.ClassVar[int]
     LEAVE_OUT_FIELD_NUMBER: _t.ClassVar[int]
     PRUNED_FIELD_NUMBER: _t.ClassVar[int]
     OTHER_NODES_FIELD_NUMBER: _t.ClassVar[int]
     ENTRIES_LOST_FIELD_NUMBER: _t.ClassVar[int]
+    NEEDS_CONFIRM_FIELD_NUMBER: _t.ClassVar[int]
     RECEIPT_FIELD_NUMBER: _t.ClassVar[int]
     @property
     def erased(self) -> _protobuf.Messages[ErasedRow]:
-        """Newest first. A continued search may name a row again, with an older erasure."""
+        """In the order of the request."""
     resume_at: int
-    """If this is not 0, the search has paused after a second. Repeat the request with this value."""
+    """If this is not 0, the marks of erasures before an upgrade are still being made. Repeat the request with
+    this value."""
     leave_out: bool
     """Always true. The caller should send these rows only if its user asks for that. Enrol itself does not
     refuse them."""
     pruned: bool
-    """True if older entries were pruned."""
+    """True if erasures before 2.1.0 have no marks, because their audit entries were pruned."""
     other_nodes: bool
-    """True if the erasures of another daemon may be missing."""
+    """The same if they were made by a former leader, or by a node whose audit log is not here."""
     entries_lost: bool
-    """True if entries are damaged, or were lost in a restore."""
+    """The same if their entries are damaged."""
+    needs_confirm: bool
+    """True if the gallery was loaded from a dump, so that earlier erasures are not known. The caller should send
+    rows only if its user confirms that."""
     @property
     def receipt(self) -> _common.Receipt:
         """The entry that this call left in the audit log. It names no subject."""
@@ -1415,10 +1433,11 @@ class FindErasuresResponse(_protobuf.Message):
         pruned: bool | None = ...,
         other_nodes: bool | None = ...,
         entries_lost: bool | None = ...,
+        needs_confirm: bool | None = ...,
         receipt: _common.Receipt | _types.ReceiptDict | None = ...,
     ) -> None: ...
     def HasField(self, field_name: _t.Literal["receipt"]) -> bool: ...
-    def ClearField(self, field_name: _t.Literal["erased", "resume_at", "leave_out", "pruned", "other_nodes", "entries_lost", "receipt"]) -> None: ...
+    def ClearField(self, field_name: _t.Literal["erased", "resume_at", "leave_out", "pruned", "other_nodes", "entries_lost", "needs_confirm", "receipt"]) -> None: ...
 
 class PlanImportRequest(_protobuf.Message):
     """Asks about the gallery of an import."""

@@ -261,6 +261,7 @@ class LostEntry(_protobuf.Message):
     SEALED_FIELD_NUMBER: _t.ClassVar[int]
     SUBJECT_STAYS_FIELD_NUMBER: _t.ClassVar[int]
     MATTER_FIELD_NUMBER: _t.ClassVar[int]
+    HAS_EXPIRED_FIELD_NUMBER: _t.ClassVar[int]
     @property
     def receipt(self) -> _common.Receipt:
         """Its number and hash."""
@@ -297,6 +298,8 @@ class LostEntry(_protobuf.Message):
     """As in AuditReplay; also true if the encounter had expired."""
     matter: bytes
     """Of HOLD and RELEASE: the SHA-256 of the matter, which is the first of AuditEntry.inputs."""
+    has_expired: bool
+    """Of ERASE: true if the encounter had expired. Its mark then ends after 90 days."""
     def __init__(
         self,
         *,
@@ -315,9 +318,10 @@ class LostEntry(_protobuf.Message):
         sealed: str | None = ...,
         subject_stays: bool | None = ...,
         matter: bytes | None = ...,
+        has_expired: bool | None = ...,
     ) -> None: ...
     def HasField(self, field_name: _t.Literal["receipt", "earliest", "latest"]) -> bool: ...
-    def ClearField(self, field_name: _t.Literal["receipt", "action", "earliest", "latest", "galleries", "subject", "encounter", "named_subjects", "left_galleries", "erased", "is_kept", "record", "sealed", "subject_stays", "matter"]) -> None: ...
+    def ClearField(self, field_name: _t.Literal["receipt", "action", "earliest", "latest", "galleries", "subject", "encounter", "named_subjects", "left_galleries", "erased", "is_kept", "record", "sealed", "subject_stays", "matter", "has_expired"]) -> None: ...
 
 class RepeatErasuresRequest(_protobuf.Message):
     """Asks to repeat erasures. A gallery that was deleted is deleted again once it is empty. The call can be

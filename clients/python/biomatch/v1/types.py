@@ -1688,6 +1688,7 @@ ListRenewalsResponseDict = _t.TypedDict("ListRenewalsResponseDict", {
 ImportRowDict = _t.TypedDict("ImportRowDict", {
     "subject_id": "str | None",
     "encounter_id": "str | None",
+    "captured_at": "_protobuf.Timestamp | TimestampDict | None",
 }, total=False)
 
 FindErasuresRequestDict = _t.TypedDict("FindErasuresRequestDict", {
@@ -1695,6 +1696,7 @@ FindErasuresRequestDict = _t.TypedDict("FindErasuresRequestDict", {
     "gallery": "str | None",
     "rows": "_t.Iterable[_enrolment_service.ImportRow | ImportRowDict] | None",
     "resume_at": "int | None",
+    "confirm": "bool | None",
     "session": "str | None",
 }, total=False)
 
@@ -1703,6 +1705,7 @@ ErasedRowDict = _t.TypedDict("ErasedRowDict", {
     "cause": "_enrolment_service.ErasureCause | ErasureCauseName | None",
     "erased_at": "_protobuf.Timestamp | TimestampDict | None",
     "subject_stays": "bool | None",
+    "is_same_picture": "bool | None",
 }, total=False)
 
 FindErasuresResponseDict = _t.TypedDict("FindErasuresResponseDict", {
@@ -1712,6 +1715,7 @@ FindErasuresResponseDict = _t.TypedDict("FindErasuresResponseDict", {
     "pruned": "bool | None",
     "other_nodes": "bool | None",
     "entries_lost": "bool | None",
+    "needs_confirm": "bool | None",
     "receipt": "_common.Receipt | ReceiptDict | None",
 }, total=False)
 
@@ -3125,6 +3129,7 @@ LostEntryDict = _t.TypedDict("LostEntryDict", {
     "sealed": "str | None",
     "subject_stays": "bool | None",
     "matter": "bytes | None",
+    "has_expired": "bool | None",
 }, total=False)
 
 RepeatErasuresRequestDict = _t.TypedDict("RepeatErasuresRequestDict", {

@@ -1,9 +1,9 @@
 /*
  * ListHistory: the decisions, failed calls and verdicts about one person. They are read from the
- * audit log through its index, so this feature stores nothing. FindErasures reads it for imports.
+ * audit log through its index, so this feature stores nothing.
  *
  * Page: docs/data.md
- * Tests: e2e/events_test e2e/import_test
+ * Tests: e2e/events_test
  */
 #include "base/clock.h"
 #include "event.h"
@@ -190,8 +190,6 @@ static const struct rpc list_history_rpc = {
 	.read = events_read,
 };
 
-extern const struct rpc find_erasures_rpc;
-
-static const struct rpc *const rpcs[] = {&list_history_rpc, &find_erasures_rpc, NULL};
+static const struct rpc *const rpcs[] = {&list_history_rpc, NULL};
 
 const struct feature events_feature = {.rpcs = rpcs};

@@ -6,6 +6,7 @@
 #include "policy/galleries.h"
 #include "service/core/allow.h"
 #include "service/core/feature.h"
+#include "service/core/marks.h"
 #include "service/enrolment/models/staging.h"
 #include "service/matching/standing/bars.h"
 #include "service/matching/standing/erasure.h"
@@ -250,7 +251,8 @@ int write_make(struct service_call *call, struct db_txn *txn)
 
 	for (size_t i = 0; !error && i < write->n_targets; i++)
 		error = reserved_end(call, txn, &write->targets[i])
-				?: linking_apply(call, txn, &write->targets[i]);
+				?: linking_apply(call, txn, &write->targets[i])
+				?: marks_keep_expiry(call->service, txn, (struct gallery_target){write->targets[i].gallery, write->subject});
 	if (error)
 		return error;
 	if (write->probe)

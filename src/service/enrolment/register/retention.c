@@ -8,6 +8,7 @@
 #include "biomatch/v1/admin_service.pb-c.h"
 #include "service/core/audit_entry.h"
 #include "service/core/expiring.h"
+#include "service/core/marks.h"
 #include "store/db/pages.h"
 #include "store/gallery/mend.h"
 
@@ -57,7 +58,11 @@ static int retention_erase(struct service *service, struct db_txn *txn,
 	int error;
 
 	strcpy(change.encounter.id, expired->encounter);
-	error = gallery_apply(service->options.store, txn, &change, &outcome);
+	error = gallery_apply(service->options.store, txn, &change, &outcome)
+			?: marks_note_expiry(
+				   service, txn,
+				   (struct gallery_target){change.gallery, change.subject}, now_ms,
+				   !outcome.encounters);
 	return error ? error : retention_leave_entry(service, txn, expired, now_ms);
 }
 

@@ -346,6 +346,20 @@ int gallery_encounter_in(struct gallery_store *store, struct db_txn *txn, const 
 	return txn->error;
 }
 
+int gallery_expired_at(struct gallery_store *store, struct db_txn *txn, const char *gallery,
+		       const char *subject, int64_t *out)
+{
+	struct gallery_record record;
+	uint8_t pseudonym[KEYS_PSEUDONYM_LEN];
+	struct subject found;
+	const int error = catalog_find(txn, gallery, &record)
+				  ?: subject_pseudonym(store, record.id, subject, pseudonym)
+				     ?: subject_read(txn, record.id, pseudonym, &found);
+
+	*out = !error && found.forget_ms ? found.forget_ms - GALLERY_MARK_MS : 0;
+	return error == BM_ENOREFERENCE || error == BM_ECORRUPT ? txn->error : error;
+}
+
 int gallery_is_enrolled(struct gallery_store *store, struct db_txn *txn, const char *gallery,
 			const char *subject, bool *out)
 {

@@ -1,5 +1,7 @@
 #include "store/gallery/kinds.h"
 
+#include <stdio.h>
+
 #include "biomatch/v1/admin_service.pb-c.h"
 #include "biomatch/v1/case_service.pb-c.h"
 #include "biomatch/v1/lane_service.pb-c.h"
@@ -43,6 +45,12 @@ static const struct kind kinds[] = {
 	       PERSON,    STAYS,          STAYS,          FOLLOWS, FOLLOWS,        KEEPS, NO,      YES,      YES,   STAYS),
 	RECORD("mark of expiry", "DB_SUBJECTS DB_EXPIRY",
 	       PERSON,    STAYS,          BEGINS,         STAYS,   STAYS,          NONE,  NO,      NO,       NO,    STAYS),
+	ITEM("mark of expiry, if the subject stays", "expired/" KIND_TIME, NULL, NULL,
+	       GALLERY,   STAYS,          STAYS,          STAYS,   STAYS,          NONE,  NO,      NO,       YES,   STAYS),
+	ITEM("mark of an erasure, merge or move", "erased/", NULL, NULL,
+	       GALLERY,   STAYS,          STAYS,          STAYS,   STAYS,          NONE,  NO,      NO,       YES,   STAYS),
+	ITEM("note that a dump has brought no marks", KIND_UNMARKED KIND_GALLERY, NULL, NULL,
+	       GALLERY,   STAYS,          STAYS,          STAYS,   STAYS,          NONE,  NO,      NO,       YES,   STAYS),
 	ITEM("open case", "case/", MESSAGE(case), "cases",
 	       PEOPLE,    WITH_LAST,      STAYS,          FOLLOWS, STAYS,          KEEPS, MESSAGE, YES,      YES,   STAYS),
 	ITEM("decided case", "case-decided/", MESSAGE(case), "cases",
@@ -194,6 +202,11 @@ int kind_name_owners(const struct kind *kind, const uint8_t *owners, size_t n, c
 	kind_write_part(kind_part(kind, name, KIND_SUBJECT), owners + sizeof(uint32_t),
 			strlen(KIND_SUBJECT));
 	return 0;
+}
+
+void kind_name_unmarked(uint32_t gallery, char out[GALLERY_ITEM_MAX + 1])
+{
+	snprintf(out, GALLERY_ITEM_MAX + 1, KIND_UNMARKED "%08x", gallery);
 }
 
 int kind_name_list(const struct keys *keys, const uint8_t gallery[REQUESTS_OWNER_LEN],

@@ -1238,7 +1238,7 @@ public abstract sealed class Calls permits Client {
   /**
    * Finds the rows of an import that would bring back an erased subject or picture. The purpose
    * needs <code>enrol</code>. Without <code>read</code>, it learns only the rows. The answer
-   * comes from the audit log, so pruned erasures are not found.
+   * comes from the marks that erasures, merges, moves and expiries leave.
    */
   public FindErasuresResponse findErasures(FindErasuresRequest request) {
     return Tasks.await(findErasuresAsync(request));
