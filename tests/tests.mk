@@ -156,6 +156,10 @@ test-seeded: all $(SHIMS)
 	./scripts/setup tests
 	STEPS=$(or $(STEPS),100000) SEED=$(or $(SEED),$(shell date +%s)) tests/e2e/daemon/seeded_test.py $B
 
+test-accidents: all $(SHIMS) former
+	./scripts/setup tests
+	PAIRS=all SEED=$(or $(SEED),$(shell date +%s)) tests/e2e/recovery/accidents_test.py $B
+
 test-decade: all $(SHIMS)
 	./scripts/setup tests
 	printf '%s\n' PairTest ClusterTest | YEARS=10 xargs -n 1 -P 2 tests/e2e/recovery/outages_decade_test.py $B
