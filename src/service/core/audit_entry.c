@@ -3,7 +3,6 @@
 #include "base/clock.h"
 #include "biomatch/v1/common.pb-c.h"
 #include "face/pack/pack.h"
-#include "marks.h"
 #include "policy/replay.h"
 #include "store/audit/search.h"
 #include "times.h"
@@ -372,9 +371,7 @@ int audit_entry_append(struct service_call *call, struct db_txn *txn)
 	call->entry->time = time_to_wire(call, clock_wall_ms());
 	if (!call->entry->time)
 		return BM_ENOMEM;
-	error = call->job.shared ? marks_note_entry(call->service, txn, call->entry, false) : 0;
-	if (!error)
-		error = audit_append(txn, call->entry, &receipt);
+	error = audit_append(txn, call->entry, &receipt);
 	if (!error && call->outcome.next_page)
 		*call->outcome.next_page = call->outcome.page_tag + receipt.sequence;
 	return error || !response ? error : audit_entry_give_receipt(call, &receipt, response);

@@ -10,6 +10,7 @@
 #include "base/text/spelling.h"
 #include "denial_limits.h"
 #include "feature.h"
+#include "marks.h"
 #include "packs.h"
 #include "store/changes/requests.h"
 #include "subcalls.h"
@@ -159,8 +160,12 @@ void call_write(struct service_call *call)
 
 static int ending_enter(struct service_call *call, struct db_txn *txn, int refusal)
 {
-	return FEATURES_ASK(call->service, call_enters, call, txn, refusal)
-		       ?: audit_entry_append(call, txn);
+	const int error = FEATURES_ASK(call->service, call_enters, call, txn, refusal)
+				  ?: audit_entry_append(call, txn);
+
+	if (error || !call->job.shared)
+		return error;
+	return marks_note_entry(call->service, txn, call->entry, false);
 }
 
 static int ending_apply_refusal(struct writer_job *job, struct gallery_store *store,

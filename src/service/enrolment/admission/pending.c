@@ -7,6 +7,7 @@
 #include "encounter_facts.h"
 #include "service/core/audit_entry.h"
 #include "service/core/items.h"
+#include "service/core/marks.h"
 #include "service/core/times.h"
 
 /*
@@ -307,7 +308,8 @@ static int pending_record(struct service_call *call, struct db_txn *txn, int ref
 		return error;
 	call->entry->endpoint = (char *)(uintptr_t)call->admission->endpoint;
 	call->entry->operation = (char *)(uintptr_t)(call->admission->method + 1);
-	return audit_entry_append(call, txn);
+	return audit_entry_append(call, txn)
+		       ?: marks_note_entry(call->service, txn, call->entry, false);
 }
 
 static int pending_resume(struct service_call *call, struct db_txn *txn, struct pending *pending,
