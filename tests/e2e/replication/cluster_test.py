@@ -823,7 +823,7 @@ class ClusterTest(Replicated):
             alone.start()
         done = alone.biomatchd("--log-seed")
         self.assertEqual(done.returncode, 0, done.stderr)
-        self.assertIn("4 changes and 4 answers", done.stdout)
+        self.assertIn("5 changes and 4 answers", done.stdout)
         alone.start()
         other = Site(self, "hall-2").share().start()
         self.nodes = [alone, other]

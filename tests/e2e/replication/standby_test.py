@@ -394,12 +394,12 @@ class StreamTest(Pair):
         self.delete(self.a, "s1", "delete")
         changes, _ = self.first()
         self.assertEqual([c.place.sequence for c in changes if not c.sealed], [4])
-        self.assertEqual([c.place.sequence for c in changes], list(range(2, 10)))
+        self.assertEqual([c.place.sequence for c in changes], list(range(3, 11)))  # with the mark of the erasure
         # What was pruned, never was, or is not of this log.
         odd = admin.ChangePlace(sequence=5, epoch=1, hash=bytes(32))
         late = admin.ChangePlace(sequence=99, epoch=1, hash=bytes(32))
         for reason, status, request in (("CHANGES_PRUNED", grpc.StatusCode.OUT_OF_RANGE, {"first": 1}),
-                                        ("CHANGES_DIVERGED", grpc.StatusCode.FAILED_PRECONDITION, {"first": 11}),
+                                        ("CHANGES_DIVERGED", grpc.StatusCode.FAILED_PRECONDITION, {"first": 12}),
                                         ("CHANGES_DIVERGED", grpc.StatusCode.FAILED_PRECONDITION, {"after": odd}),
                                         ("CHANGES_DIVERGED", grpc.StatusCode.FAILED_PRECONDITION, {"after": late}),
                                         ("PURPOSE_DENIED", grpc.StatusCode.PERMISSION_DENIED, {"name": "admin"}),
