@@ -8,10 +8,11 @@
 #ifndef DAEMON_KEPT_POLICY_H
 #define DAEMON_KEPT_POLICY_H
 
+#include "base/policy_in_force.h"
 #include "policy/policy.h"
 
 /* The policy in force. The next start compares policy.file with it. */
-#define KEPT_POLICY_IN_FORCE "policy.in-force"
+#define KEPT_POLICY_IN_FORCE POLICY_IN_FORCE_FILE
 /* A text that --accept-policy has confirmed, until the daemon loads a policy. */
 #define KEPT_POLICY_ACCEPTED "policy.accepted"
 

@@ -10,11 +10,12 @@
 
 #include "base/file.h"
 #include "base/parse.h"
+#include "base/policy_in_force.h"
 #include "biomatch/v1/admin_service.pb-c.h"
 #include "launch.h"
 #include "net/wire/typed.h"
 
-#define BIOMATCHD_FORMER_POLICY "store/policy.in-force"
+#define BIOMATCHD_FORMER_POLICY "store/" POLICY_IN_FORCE_FILE
 #define BIOMATCHD_LOG           "biomatchd.log"
 #define BIOMATCHD_POLL_US       20000
 #define BIOMATCHD_LINE          512

@@ -6,8 +6,10 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/conf/yaml.h"
 #include "base/file.h"
 #include "base/keyfile.h"
+#include "base/policy_in_force.h"
 #include "cli/certs/cert_files.h"
 #include "cli/certs/cert_record.h"
 #include "cli/core/local.h"
@@ -16,10 +18,34 @@
 
 #define TWIN_MAX_KEYS_BYTES ((size_t)64 << 10)
 
+/* A first start compares its policy with nothing, so a refused file would be in force there. */
+static int twin_check_policy(const struct twin *t)
+{
+	const struct conf *c = t->conf;
+	uint8_t *kept = NULL, *file = NULL;
+	const char *text;
+	bool differs;
+	size_t len;
+
+	differs = !strcmp(c->policy.activation, "file") &&
+		  !file_read(PATH_IN(c->store.path, POLICY_IN_FORCE_FILE), 2 * YAML_MAX_BYTES,
+			     &kept, &len) &&
+		  !file_read(c->policy.file, YAML_MAX_BYTES, &file, &len) &&
+		  (text = strchr((const char *)kept, '\n')) &&
+		  strcmp(text + 1, (const char *)file) != 0;
+	free(kept);
+	free(file);
+	return differs ? cert_fail(t->cli, c->policy.file, "is not the policy in force",
+				   "run 'biomatch reload' until it accepts the file, and then "
+				   "repeat this")
+		       : EXIT_DONE;
+}
+
 int twin_open(struct cli *cli, struct twin *t)
 {
 	const struct options *o = &cli->options;
 	char message[CONF_MESSAGE_LEN], copy[PATH_MAX];
+	int result;
 
 	*t = (struct twin){.cli = cli};
 	cli->options.is_step = true;
@@ -32,7 +58,10 @@ int twin_open(struct cli *cli, struct twin *t)
 	snprintf(t->ca, sizeof(t->ca), "%s", o->signer ?: PATH_IN(t->from, "pki/ca"));
 	file_join(t->to, o->args[0], "etc");
 	file_join(t->new_config, t->to, strrchr(t->config, '/') + 1);
-	return EXIT_DONE;
+	result = twin_check_policy(t);
+	if (result)
+		conf_close(t->conf);
+	return result;
 }
 
 /* The copy of the configuration has to name the keys that are made here. */
