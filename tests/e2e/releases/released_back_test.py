@@ -1,9 +1,10 @@
 #!build/venv/bin/python3 -B
 # Needs: former
 # Build: release
-"""The previous release opens the stores, backups and dumps of this build, and follows it during an update."""
+"""The previous release refuses the stores and backups of this build, loads its dumps, and follows it during an update."""
 from __future__ import annotations
 
+import os
 import unittest
 
 import support  # noqa: F401
@@ -17,6 +18,8 @@ from persons import STANDBY
 from postgres import Postgres
 from releases import PREVIOUS
 from served import POLICY, Served, picture, read
+
+NEWER = "made by a newer version"
 
 
 class Referrals(Served):
@@ -68,11 +71,13 @@ class Referrals(Served):
         self.assertIn("only the changes since", self.save(site, "--backup", "link", chain))
         self.save(site, "--backup", "whole")
         self.save(site, "--dump", "dump")
-        site.serve(PREVIOUS)
-        self.assertTrue(self.refers(site))
         site.stop()
-        site.offline("--fsck")
-        for option, name in ("--restore=", "before"), ("--restore=", "link"), ("--restore=", "whole"), ("--load=", "dump"):
+        with self.assertRaisesRegex(AssertionError, NEWER):
+            site.serve(PREVIOUS)
+        site.empty_store()
+        for name in "link", "whole":
+            self.assertIn(NEWER, site.biomatchd("--restore=" + self.path(name), key).stderr)
+        for option, name in ("--restore=", "before"), ("--load=", "dump"):
             site.empty_store()
             site.offline(option + self.path(name), key)
             site.serve(PREVIOUS)
@@ -85,6 +90,9 @@ class Referrals(Served):
         site.serve(BUILD)
         site.write("policy.yaml", self.policy.replace("version: test", "version: later").replace("target_fmr: 0.001", "target_fmr: 0.01"))
         for build, version in (BUILD, "test"), (PREVIOUS, "later"), (BUILD, "later"), (BUILD, "later"):
+            if build == PREVIOUS:
+                site.stop()
+                os.unlink(site.path("store/data.mdb"))
             site.serve(build)
             self.assertRegex(site.daemon.page("/status")[1], '"policy": ?"%s"' % version)
 

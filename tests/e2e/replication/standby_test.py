@@ -566,10 +566,10 @@ class PreviousLeaderTest(Pair):
 
     def test_is_followed_and_superseded(self):
         """The standby gets erasures of changes that it has, and of changes that it has never seen."""
+        self.reopen_pair(PREVIOUS)
         self.enrol(self.a, "leaves")
         self.in_step()
         self.b.stop()
-        self.a.serve(PREVIOUS)
         self.delete(self.a, "leaves", "erase-1")
         self.enrol(self.a, "comes")
         self.enrol(self.a, "passes")

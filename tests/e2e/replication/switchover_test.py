@@ -132,7 +132,7 @@ class SwitchoverTest(Pair):
 
     @needs("former")
     def test_the_previous_release_hands_over_and_takes_over(self) -> None:
-        self.a.serve(PREVIOUS)
+        self.reopen_pair(PREVIOUS)
         self.enrol(self.a, "second")
         self.in_step()
         received = self.b.daemon.events("handover_received")

@@ -40,7 +40,8 @@ class Game:
         self.place, self.chance, self.seal = place, random.Random(seed), Seal(place.path("store.key"))
         self.crowd, self.numbers, self.faces = Crowd(0.0, seed=seed), itertools.count(1), {}
         self.stored, self.erased, self.held, self.refused = set(), set(), set(), set()
-        self.expires, self.key = 0, place.key_pair("backup")
+        self.expires, self.build, self.was_told = 0, BUILD, False
+        place.key_pair("backup")
         os.mkdir(place.path("photos"))
         self.sites = self.open()
         self.lead.desk.does("Admin.CreateGallery", name="people")
@@ -49,7 +50,7 @@ class Game:
         return [self.site().start()]
 
     def site(self, more=""):
-        return Site(self.place, "site-%d" % next(self.numbers), more)
+        return Site(self.place, "site-%d" % next(self.numbers), more, self.build)
 
     @property
     def lead(self):
@@ -65,10 +66,10 @@ class Game:
             wait_for(site.ready, site.name + " to be ready")
         wait_for(lambda: len({site.daemon.metrics()["biomatch_changes_total"] for site in self.sites}) == 1, "all to have the same changes")
 
-    def restart(self, build=BUILD):
-        """Followers go first in an upgrade, and last on the way back."""
-        for site in self.sites[::-1] if build == BUILD else self.sites:
-            site.serve(build)
+    def restart(self):
+        """A standby is upgraded before its leader."""
+        for site in self.sites[::-1]:
+            site.serve(self.build)
         self.ready()
 
     # What the service is told.
@@ -224,6 +225,9 @@ class Game:
     def rebuild(self):
         """Brings the other machines back, once the first one serves."""
 
+    def fill_first(self, file, how="restore"):
+        self.fill(self.lead.install(self.build), file, how)
+
     def start_anew(self):
         wait_for(self.lead.start().ready, "the restored daemon")
 
@@ -264,7 +268,7 @@ class Game:
         file = self.save()
         yield
         feeds = self.lose_all()
-        self.fill(self.lead, file)
+        self.fill_first(file)
         self.recover(*feeds)
 
     def copy_file(self, site):
@@ -280,20 +284,26 @@ class Game:
         shutil.copy(self.lead.path("copy"), self.lead.path("store/data.mdb"))
         self.recover(*feeds)
 
-    def dump(self):
-        """A dump has no marks, so the operator has to remove the files of erased people, and to say so."""
-        yield
+    def move_by_dump(self):
         file = self.save("dump")
         self.lose_all()
-        self.fill(self.lead, file, "load")
+        self.fill_first(file, "load")
         self.start_anew()
+
+    def remove_erased_files(self):
+        """A dump has no marks, so the operator has to do this."""
+        for subject in self.erased:
+            os.unlink(self.place.path("photos/" + subject))
+        self.erased.clear()
+
+    def dump(self):
+        yield
+        self.move_by_dump()
         self.check_closed(self.lead)
         self.cli(self.lead, "audit", "replay", "--close")
         assert "--confirm" in self.run_import().stderr
         self.check_gates(self.lead)
-        for subject in self.erased:
-            os.unlink(self.place.path("photos/" + subject))
-        self.erased.clear()
+        self.remove_erased_files()
         self.cli(self.lead, "enrol", "people", self.place.path("photos"), "--flat", "--confirm", statuses=(0, EX_LEFT_OUT))
         self.erase(self.lead, self.enrol())
         self.rebuild()
@@ -321,9 +331,15 @@ class Game:
         wait_for(lambda: any(site.daemon.events("gallery_reencoded") for site in self.sites), "the end of the rotation")
 
     def upgrade(self):
-        """The previous release is told all, and has made no marks."""
-        self.restart(PREVIOUS)
+        """After going back, the previous release is told all, and makes no marks."""
+        self.build = PREVIOUS
+        self.move_by_dump()
+        self.cli(self.lead, "audit", "replay", "--close")
+        self.remove_erased_files()
+        self.rebuild()
+        self.ready()
         yield
+        self.build = BUILD
         self.restart()
 
 
@@ -370,7 +386,7 @@ class PairGame(Game):
 
 
 class ClusterGame(Game):
-    accidents = ("crash", "signal", "archive", "merge", "rotation", "upgrade", "restore", "lost_node", "copied_file")
+    accidents = (*Game.accidents, "lost_node")
 
     def open(self):
         self.place.postgres, self.nodes = Postgres(self.place), []
@@ -395,15 +411,13 @@ class ClusterGame(Game):
     def rebuild(self):
         self.sites.append(self.fill(self.site(), self.save()).start())
 
-    def restore(self):
-        """The nodes and PostgreSQL are lost together."""
-        file = self.save()
-        yield
-        feeds = self.lose_all()
+    def fill_first(self, file, how="restore"):
+        """PostgreSQL is lost with the nodes."""
         self.place.postgres = Postgres(self.place)
-        self.fill(self.lead.share(), file).offline("--log-init")
+        self.lead.share()
+        super().fill_first(file, how)
+        self.lead.offline("--log-init")
         self.lead.offline("--log-seed")
-        self.recover(*feeds)
 
     def lost_node(self):
         file = self.save()

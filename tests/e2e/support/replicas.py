@@ -1,4 +1,6 @@
 """What the tests of a standby and of a shared log have in common: purposes, and a case with a running pair."""
+import os
+
 import grpc
 
 from daemons import Site, follow
@@ -90,12 +92,23 @@ class Pair(Replicated):
         super().setUp()
         self.templates = [self.ada_templates[0], *self.others[:2]]
         self.cert("endpoint", self.path("pki/ca"), self.path("pki/standby"), "biomatch://example/hall/standby/1")
-        self.a = Site(self, "a", self.more()).start()
-        self.create(self.a, "people")
-        self.enrol(self.a, "first")
+        self.a = Site(self, "a", self.more())
         self.b = Site(self, "b", follow(self.a))
-        self.b.copy_from(self.a)
-        self.b.start()
+        self.open_pair()
+
+    def open_pair(self):
+        self.create(self.a.start(), "people")
+        self.enrol(self.a, "first")
+        self.b.copy_from(self.a).start()
+
+    def reopen_pair(self, leaders_build):
+        """An earlier release refuses this build's store, so both begin anew."""
+        for site in self.b, self.a:
+            site.kill()
+            site.empty_store()
+        os.unlink(self.path("copy-b"))
+        self.a.install(leaders_build)
+        self.open_pair()
 
     def more(self):
         return ""

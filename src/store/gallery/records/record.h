@@ -42,10 +42,11 @@
  *
  * Release 1.2.0 wrote those four kinds under version 13, so they are read in every store. Version
  * 14 also has barred ids, remembered faces, liveness scores, and long values in pieces. 15 has
- * reserved, blocked and linked ids, refused faces and local suspicions. A released version gets no
- * further kind of record, which its release would ignore (e2e/released_records_test.py).
+ * reserved, blocked and linked ids, refused faces and local suspicions. 17 has marks of erasure. A
+ * released version gets no further kind of record, which its release would ignore
+ * (e2e/released_records_test.py).
  */
-#define STORE_VERSION 16u
+#define STORE_VERSION 17u
 /* The format of the first release. */
 #define STORE_VERSION_FIRST 5u
 
