@@ -85,7 +85,9 @@ class JoinTest(Join):
 
         def refused(status, why, site=b, source=a, **options):
             done = self.try_join(site, source, **options)
-            self.assertEqual((done.returncode, why in done.stderr, os.listdir(b.path("store"))), (status, True, []), done)
+            # A join that has begun leaves this mark, so that no start makes an empty store.
+            left = set(os.listdir(b.path("store"))) - {"unfinished"}
+            self.assertEqual((done.returncode, why in done.stderr, left), (status, True, set()), done)
 
         self.arrive(a)
         wait_for(lambda: self.postgres.ask("SELECT count(*) FROM biomatch.request WHERE position('state' IN request) > 0") != "0", "its notice")
