@@ -789,9 +789,9 @@ static void test_feature(void **state)
 	char message[256] = "";
 
 	assert_int_equal(sharedlog_upgrade(f->conninfo, soon(), message), 0);
-	postgres_run(f->name, "SELECT biomatch.join_node('old', '1.6.0', 0)");
+	postgres_run(f->name, "SELECT biomatch.join_node('old', '2.0.0', 0)");
 	assert_int_equal(sharedlog_upgrade(f->conninfo, soon(), message), BM_ELOG);
-	assert_non_null(strstr(message, "upgrade these nodes first: old (1.6.0)"));
+	assert_non_null(strstr(message, "upgrade these nodes first: old (2.0.0)"));
 	postgres_run(f->name, "UPDATE biomatch.meta SET feature = feature + 1");
 	sharedlog_disconnect(f->a.log);
 	assert_int_equal(sharedlog_connect(f->a.log, soon()), BM_ELOG);
