@@ -53,6 +53,20 @@ static void writer_end_run(struct writer_job *job, int error)
 	sem_post(&job->runner->over);
 }
 
+static int writer_await_run(struct writer *writer, struct writer_job *job,
+			    struct writer_runner *runner)
+{
+	int error;
+
+	job->runner = runner;
+	job->done = writer_end_run;
+	error = writer_submit(writer, job);
+	while (!error && sem_wait(&runner->over))
+		continue;
+	job->runner = NULL;
+	return error ?: runner->error;
+}
+
 int writer_run(struct writer *writer, struct writer_job *job)
 {
 	struct writer_runner runner = {0};
@@ -60,14 +74,9 @@ int writer_run(struct writer *writer, struct writer_job *job)
 
 	if (sem_init(&runner.over, 0, 0))
 		return BM_ENOMEM;
-	job->runner = &runner;
-	job->done = writer_end_run;
-	error = writer_submit(writer, job);
-	while (!error && sem_wait(&runner.over))
-		continue;
-	job->runner = NULL;
+	error = writer_await_run(writer, job, &runner);
 	sem_destroy(&runner.over);
-	return error ?: runner.error;
+	return error;
 }
 
 /* Runs the task that waits; false where there is none. */
