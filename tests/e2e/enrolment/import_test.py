@@ -227,8 +227,8 @@ class ImportTest(Served):
         self.assertEqual(self.counts(purpose="careful"), (0, 3, 0))
         self.change("DeleteSubject", "A")
         self.cli("enrol", "people", "A", "photos/A/1", purpose="careful")
-        self.assertEqual(self.left_out(), {"A/2": "a picture of A was deleted"})
-        os.unlink(self.path("photos/A/2"))
+        self.assertEqual(re.findall(r"^(.*): a picture of A was deleted", self.enrol(purpose="careful", status=3), re.M), ["A/2"])
+        shutil.rmtree(self.path("photos/A"))
 
         self.change("DeleteSubject", "B")
         asked: dict[str, Any] = {"gallery": "people", "rows": [{"subject_id": name} for name in ("A", "B", "never")]}

@@ -90,7 +90,7 @@ class VaultTest(Copying):
         self.assertEqual(sorted(self.vault.files("archive/**/*").values()), [b"first", b"of a forked log"])
         one.environment = {}
         self.call(self.serve(one)[0], "GetSubject", subject_id="d")
-        self.assertIn("warn restore people who were erased after the restored backup may be back", doctor(one))
+        self.assertIn("warn restore erased people may be back", doctor(one))
 
         os.chmod(one.path("copy/key"), 0o640)
         self.assertIn("only root may read it", self.send(one, status=78))

@@ -68,7 +68,7 @@ class WentBackTest(Pair):
         self.back_up(self.b)
         self.delete(self.b, "first", "erasure")
         self.restore(self.a)
-        self.is_stopped(self.a.start(), "the peer has 1 change more")
+        self.is_stopped(self.a.start(), "the peer has 2 changes more")
         self.enrol(self.b, "new")
         self.rejoin(self.a, self.b)
         self.in_step(self.b, self.a)
@@ -86,11 +86,11 @@ class WentBackTest(Pair):
         self.delete(self.a, "first", "erasure")
         self.in_step()
         self.restore(self.a, "copy-b")
-        self.is_stopped(self.a.start(), "the peer has 1 change more")
-        self.says(self.b, "this store has 1 change more")
-        self.assertRegex(self.a.ask("standby", "promote").stderr, "went back.*--force.*the peer has 1 change more")
+        self.is_stopped(self.a.start(), "the peer has 2 changes more")
+        self.says(self.b, "this store has 2 changes more")
+        self.assertRegex(self.a.ask("standby", "promote").stderr, "went back.*--force.*the peer has 2 changes more")
         self.a.kill()
-        self.assertRegex(self.take_over(self.b), "history +this store has 1 change more")
+        self.assertRegex(self.take_over(self.b), "history +this store has 2 changes more")
         self.restore(self.b, "copy-b")
         self.b.start()
         self.is_stopped(self.a.start(), "both stores have the same")
@@ -142,7 +142,7 @@ class WentBackTest(Pair):
         self.put_file_back(self.a)
         self.is_stopped(self.a.start(), "the peer may have more")
         self.b.start()
-        self.is_stopped(self.a, "the peer has 1 change more")
+        self.is_stopped(self.a, "the peer has 2 changes more")
 
     def test_a_standby_with_a_copied_file_catches_up(self) -> None:
         """Until then it does not answer, although the copy remembers a recent contact."""
