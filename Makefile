@@ -380,7 +380,7 @@ former: ## build the released versions, for the tests that run beside them: buil
 test-threads: ## run the tests of all that has threads under ThreadSanitizer
 test-crash: ## check 100,000 images that power cuts may leave
 test-cluster: ## let 300 faults happen to three machines that share a log, and check what clients saw (root; an hour)
-test-accidents: ## play each pair of accidents, and check that nothing is undone (SEED=; a quarter of an hour)
+test-accidents: ## play each pair of accidents, and check that nothing is undone (SEED=)
 test-seeded: ## play 100,000 seeded steps of all features against a plain model (STEPS=, SEED=; half an hour)
 test-decade: ## play ten years of a pair and of three nodes, with their timers and a late operator (up to a quarter of an hour)
 test-unmended: ## show that the seeded test finds former faults, with their mends taken out one by one
