@@ -4,6 +4,7 @@
 #include "biomatch/v1/admin_service.pb-c.h"
 #include "biomatch/v1/enrolment_service.pb-c.h"
 #include "biomatch/v1/matching_service.pb-c.h"
+#include "service/enrolment/erasures/marking.h"
 #include "service/enrolment/register/subject.h"
 #include "store/audit/audit.h"
 #include "store/db/damage.h"
@@ -406,6 +407,8 @@ static void test_damage_is_not_success(void **state)
 	struct loopback *l = *state;
 	uint64_t before, damaged;
 
+	/* Otherwise the first tick starts this job, which writes once on a thread of its own. */
+	jobs_flush(writer_jobs(l->writer), &marking_job);
 	create_gallery(l, "others");
 	enrol(l, "visit", "visitor", 0, 0);
 	write_store(l, misplace_subject);
