@@ -373,6 +373,10 @@ class PairGame(Game):
 
     def lost_leader(self):
         """The standby has been away, so it lacks all that the leader was told."""
+        # The replay wants a feed that begins before the lost time, and a feed has whole seconds.
+        wait_for(lambda begun=int(time.time()): int(time.time()) > begun, "the next second")
+        self.enrol()
+        self.ready()
         standby = self.sites.pop()
         standby.stop()
         yield
