@@ -393,7 +393,7 @@ class ClusterGame(Game):
     accidents = (*Game.accidents, "lost_node")
 
     def open(self):
-        self.place.postgres, self.nodes = Postgres(self.place), []
+        self.place.postgres, self.nodes, self.lost = Postgres(self.place), [], []
         self.sites = [self.site(), self.site()]
         self.lead.offline("--log-init")
         return [site.start() for site in self.sites]
@@ -417,17 +417,23 @@ class ClusterGame(Game):
 
     def fill_first(self, file, how="restore"):
         """PostgreSQL is lost with the nodes."""
-        self.place.postgres = Postgres(self.place)
+        self.place.postgres, self.lost = Postgres(self.place), []
         self.lead.share()
         super().fill_first(file, how)
         self.lead.offline("--log-init")
         self.lead.offline("--log-seed")
 
+    def rotation(self):
+        """A lost node lacks the new key, so it has to be retired first."""
+        while self.lost:
+            self.cli(self.lead, "node", "retire", self.lost.pop().name)
+        return super().rotation()
+
     def lost_node(self):
         file = self.save()
         yield
-        lost = self.sites.pop()
-        lost.kill()
+        self.lost.append(self.sites.pop())
+        self.lost[-1].kill()
         self.sites.append(self.fill(self.site(), file).start())
 
     def copied_file(self):
