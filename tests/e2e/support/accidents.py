@@ -72,7 +72,7 @@ class Game:
             site.serve(self.build)
         self.ready()
 
-    # What the service is told.
+    # The writes and reloads before an accident.
 
     def enrol(self, **facts):
         subject = "P%d" % next(self.numbers)

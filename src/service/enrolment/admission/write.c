@@ -249,10 +249,14 @@ int write_make(struct service_call *call, struct db_txn *txn)
 		write_describe(write, GALLERY_REVISE, write->gallery);
 	int error = 0;
 
-	for (size_t i = 0; !error && i < write->n_targets; i++)
+	for (size_t i = 0; !error && i < write->n_targets; i++) {
+		const struct gallery_target subject = {write->targets[i].gallery, write->subject};
+
 		error = reserved_end(call, txn, &write->targets[i])
-				?: linking_apply(call, txn, &write->targets[i])
-				?: marks_keep_expiry(call->service, txn, (struct gallery_target){write->targets[i].gallery, write->subject});
+				?: linking_apply(call, txn, &write->targets[i]);
+		if (!error)
+			error = marks_keep_expiry(call->service, txn, subject);
+	}
 	if (error)
 		return error;
 	if (write->probe)

@@ -97,7 +97,10 @@ static int marking_apply_begun(struct writer_job *write, struct gallery_store *s
 	return txn->error;
 }
 
-/* A standby does this, too. Otherwise a much later promotion would find gaps that are none. */
+/*
+ * A standby records the gaps at its first start, too. After a later promotion, it would mistake its
+ * own pruning and the new epoch for erasures without marks.
+ */
 static int marking_begin(struct service *service)
 {
 	struct marking_step step = {
