@@ -424,6 +424,7 @@ accuracy-morphs: ## measure the morph check through a daemon, on BIOMATCH_DATA; 
 accuracy-portraits: ## measure what stored portraits cost a later model, on BIOMATCH_DATA; MUCT=DIR adds that set
 accuracy-cutting: ## measure the photographs for cards, on BIOMATCH_DATA and the folders CUHK, MUCT and CLONES; SHEET=FILE shows them
 accuracy-people: ## measure for whom the rates hold, on BIOMATCH_DATA and the folders CUHK, FGNET and FIW; NUMBERS=even, PARTS="pack rules"
+accuracy-sizes: ## measure small galleries and growing ones, on BIOMATCH_DATA and the research sets in the folder SETS
 accuracy-journeys: ## play every transaction of config/hongkong.yaml, on BIOMATCH_DATA and the research sets in the folder SETS; PARTS="cameras press"
 accuracy-liveness: ## measure APCER and BPCER on public captures, which it clones into the folder CLONES
 accuracy-lanes: ## measure expected travellers, walk-through, cameras and hints on the labelled faces in BIOMATCH_DATA; PARTS="walk hints"

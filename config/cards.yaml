@@ -19,7 +19,7 @@ purposes:
     portrait: true
     keep_image: true
     target_fmr: 0.0001
-    target_fpir: 0.01  # The share of honest applicants who may wait for the officers; more in a small register.
+    target_fpir: 0.01  # The share of honest applicants who may wait for the officers.
     calibration: gallery
     cases: {open: [duplicate, faces_differ], within: 10m, keep: 30d, keep_image: true, second_officer: [duplicate]}
 

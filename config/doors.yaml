@@ -40,8 +40,11 @@ purposes:
     target_fpir: 0.01
     keep_image: portrait
     poor_pictures: compare
-    # A new picture that does not match its id waits for the administrator.
-    cases: {open: [faces_differ], keep: 30d, keep_image: portrait}
+    # A colleague under a second id would still open the door after the first is erased.
+    duplicate_check: new_subjects
+    # A face that is on file under another id, as a twin's may be, waits for the administrator. So does a new picture
+    # that does not match its id.
+    cases: {open: [duplicate, faces_differ], keep: 30d, keep_image: portrait}
 
   # The administrator decides what a door or an enrolment has referred.
   - name: casework

@@ -16,11 +16,8 @@
 # in 10,000. The searches for duplicates and for morphs may each refer one honest applicant in a hundred; for drivers, whom an
 # officer enrols, one in twenty or twenty-five. docs/accuracy.md#who-gets-through says who gets through, and what these budgets miss.
 #
-# Size. The register has eight million people, and a pack's calibration supports searches of some thousands. So measure each
-# gallery after its import; `biomatch doctor` and the alert BiomatchGalleryOutgrows say when. The daemon repeats that in time.
-# Without it, a search of a large gallery is refused (TARGET_UNSUPPORTED); its target is never relaxed.
-#
-#   biomatch calibrate --gallery=residents --purpose=calibration
+# Size. The register has eight million people, and a pack's calibration supports searches of some thousands. So the daemon
+# measures each gallery on its own people as it grows (docs/operate.md#search-a-large-gallery). No target is ever relaxed.
 #
 # Among eight million, the shipped packs may miss a second identity half of the time (extrapolated; docs/accuracy.md). So the search
 # cannot be the only check, and the register may need a licensed recogniser.

@@ -97,18 +97,19 @@
 #                    checked when the file is read, and an alert begins at 80 % of it. Another begins at 80 % of what
 #                    the calibration supports, also without this option. Needs target_fpir. From 1 to 1000000000000.
 #                    Default: none. For verify, identify, enrol, update, identify_stored, duplicates and walk.
-#   calibration      What turns the targets into thresholds. pack: the model pack's calibration, for searches of some
-#                    20,000 references. gallery: the service's own people. Comparisons become as much stricter as the
-#                    strangers of the gallery need (docs/accuracy.md). Searches go by what `biomatch calibrate
-#                    --gallery` has measured, for any size; a gallery that was never measured is searched by the pack's.
-#                    extrapolated: the same, and a target_fpir down to a hundredth of what was measured is extrapolated.
-#                    See docs/operate.md#search-a-large-gallery. One of pack, gallery, extrapolated. Default: pack. For
-#                    verify, compare, identify, enrol, verify_document, update, identify_stored, duplicates and walk.
+#   calibration      What turns the targets into thresholds. pack: the model pack's calibration, and for a search beyond
+#                    it what the daemon has measured on the gallery. gallery: the service's own people. Comparisons
+#                    become as much stricter as the strangers of the gallery need (docs/accuracy.md), and searches go by
+#                    the measurement as soon as there is one. extrapolated: the same, and a target_fpir down to a
+#                    hundredth of what was measured is extrapolated. See docs/operate.md#search-a-large-gallery. One of
+#                    pack, gallery, extrapolated. Default: pack. For verify, compare, identify, enrol, verify_document,
+#                    update, identify_stored, duplicates and walk.
 #   neighbours       on: each score is corrected by the faces' neighbours in a sample of the gallery, so that the
 #                    targets hold on your own people. A purpose without galleries keeps a sample of the references that
-#                    it has compared, in memory. Only a measurement of the pack itself needs off. See
-#                    docs/accuracy.md#your-own-people. One of on, off. Default: on. For verify, compare, identify,
-#                    enrol, verify_document, update, identify_stored, duplicates and walk.
+#                    it has compared, in memory. Until the sample has 300 people, a stricter rule applies to whatever
+#                    admits somebody: see docs/decisions.md#small-galleries. Only a measurement of the pack itself needs
+#                    off. One of on, off. Default: on. For verify, compare, identify, enrol, verify_document, update,
+#                    identify_stored, duplicates and walk.
 #   max_candidates   The longest list of candidates. Needs target_fpir. From 1 to 256. Default: 10. For verify,
 #                    identify, enrol, update, identify_stored, duplicates and walk.
 #   max_frames       Frames that one probe may have. The target rates hold for all frames of a probe together. Compare
@@ -368,12 +369,11 @@ version: example-1
 # The first part of every endpoint's URI; certificates of another deployment are refused.
 deployment: example
 
-# Here an enrolment searches for duplicates only if its caller asks, so that you can try one face under several ids. Before real
-# applicants come, give the registers `duplicate_check: new_subjects`, as hongkong.yaml does.
+# The face of a new driver or resident is searched for. To try one face under several ids, use the gallery `arrivals`.
 galleries:
   arrivals: {target_fmr: 0.0001, new_documents: true}
-  drivers: {target_fmr: 0.0001, new_documents: true}
-  residents: {target_fmr: 0.0001}
+  drivers: {target_fmr: 0.0001, new_documents: true, duplicate_check: new_subjects}
+  residents: {target_fmr: 0.0001, duplicate_check: new_subjects}
   trial: {retention: 7d}
 
 purposes:
@@ -601,7 +601,7 @@ purposes:
     gallery_size: 20000
     max_candidates: 5
     keep_image: portrait
-    cases: {open: [faces_differ], keep: 30d, keep_image: portrait}
+    cases: {open: [duplicate, faces_differ], keep: 30d, keep_image: portrait, second_officer: [duplicate]}
     poor_pictures: compare
     priority: bulk
 

@@ -73,6 +73,7 @@ export type ErrorReason =
   | 'LOG_DIVERGED'
   | 'REQUEST_ID_REUSED'
   | 'TARGET_UNSUPPORTED'
+  | 'GALLERY_MEASURING'
   | 'NODE_UNPREPARED'
   | 'KEY_NEWEST'
   | 'REENCODING'
@@ -1463,6 +1464,11 @@ export interface EnrolRequest {
   skipKnown?: boolean | null | undefined;
   /** Optional, with skip_known: what ExamineFile has returned for this picture. The face is then not read again. */
   examined?: BytesInput | null | undefined;
+  /**
+   * True to store the face even if the gallery then has more references than a purpose can search. Those searches
+   * then fail with TARGET_UNSUPPORTED. The purpose needs `pictures: files`.
+   */
+  outgrow?: boolean | null | undefined;
 }
 
 /** One face to store. The fields are those of EnrolRequest. */
@@ -1506,6 +1512,11 @@ export interface BulkEnrolRequest {
   skipKnown?: boolean | null | undefined;
   /** Optional, with skip_known: what ExamineFile has returned for this picture. The face is then not read again. */
   examined?: BytesInput | null | undefined;
+  /**
+   * True to store the face even if the gallery then has more references than a purpose can search. Those searches
+   * then fail with TARGET_UNSUPPORTED. The purpose needs `pictures: files`.
+   */
+  outgrow?: boolean | null | undefined;
 }
 
 /** Asks what is stored about a subject. */
@@ -2987,6 +2998,8 @@ export interface MatchBasis {
    * Several are separated by spaces. Empty if none did.
    */
   sample_id: string;
+  /** True if the stricter rule for small galleries applied, because no sample had 300 people. */
+  small_gallery: boolean;
 }
 
 /** A comparison score, only for purposes with the right to see it. */
@@ -3846,10 +3859,8 @@ export interface SearchPoint {
   target_fpir: number;
   /** The score that candidates must reach. */
   threshold: number;
-  /** People for whom a search found somebody else. Unset if the threshold is extrapolated. */
+  /** People for whom a search found somebody who is no suspect. Unset if the threshold is extrapolated. */
   fpir: MeasuredShare | null;
-  /** The same without suspected duplicates. */
-  fpir_without_suspects: MeasuredShare | null;
   /** People of whom a search missed the other encounters. Unset if too few have several. */
   fnir: MeasuredShare | null;
 }
@@ -3888,8 +3899,8 @@ export interface MeasureGalleryResponse {
   /** References of the gallery. */
   references: string;
   /**
-   * What this call has found that looks like one person under two names, at most one for each probe. Each counts
-   * as a false positive until one of the two is merged or deleted.
+   * What this call has found that looks like one person under two names, at most one for each probe. They raise no
+   * threshold.
    */
   suspects: DuplicatePair[];
   /** Error rates by threshold; with the last part alone. */
@@ -4279,10 +4290,8 @@ export interface PlanImportResponse {
   searches: boolean;
   /** True if the purpose keeps an image with each reference. */
   keeps_images: boolean;
-  /** The lowest limit among the purposes that use the pack's calibration; unset if none searches the gallery. */
+  /** The size at which enrolments are refused, because no measurement lets a purpose search more; unset for none. */
   pack_limit: SearchLimit | null;
-  /** The lowest limit of all, if measuring the gallery would raise it; otherwise unset. */
-  measured_limit: SearchLimit | null;
   /** The pattern of the gallery's IdRule. With the next two fields, it says which ids mean one subject. */
   id_pattern: string;
   /** The number of that rule's LetterCase. */
@@ -4555,6 +4564,8 @@ export interface GetGalleryResponse {
   references_without_image: string;
   /** True if they could not be counted within two seconds. The number is then 0. */
   images_uncounted: boolean;
+  /** True while the stricter rule for small galleries applies; see MatchBasis.small_gallery. */
+  small_gallery: boolean;
   /** The entry that this call left in the audit log. */
   receipt: Receipt | null;
 }
@@ -5145,7 +5156,7 @@ export interface GalleryCalibration {
   calibration_id: string;
   /** References that the gallery may grow to. */
   max_references: string;
-  /** When it ends. */
+  /** By when the daemon will have measured the gallery again. */
   valid_until: Timestamp | null;
   /** The smallest target that it supports for as many references as were measured. */
   least_fpir: number;

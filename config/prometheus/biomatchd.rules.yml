@@ -339,7 +339,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "A certificate, a list, a measurement or a group of the estate ends soon, and needs a person."
+          summary: "A certificate, a list or a group of the estate ends soon, and needs a person."
           runbook: /usr/share/doc/biomatchd/runbook.md#biomatchendssoon
 
       - alert: BiomatchEndIsNear
@@ -524,15 +524,8 @@ groups:
         expr: max by (job, gallery, reason) (biomatch_gallery_calibration_overdue) > 0
         labels: {severity: warning}
         annotations:
-          summary: "The daemon has not renewed a gallery's calibration. Run biomatch calibrate --gallery before it ends."
+          summary: "The daemon has not renewed a gallery's calibration, or has found it markedly changed."
           runbook: /usr/share/doc/biomatchd/runbook.md#biomatchcalibrationnotrenewed
-
-      - alert: BiomatchCalibrationEnds
-        expr: max by (job, gallery, limit) (biomatch_gallery_calibration_used_ratio) > 0.9
-        labels: {severity: warning}
-        annotations:
-          summary: "Searches of a gallery will be refused, or already are: its calibration ends."
-          runbook: /usr/share/doc/biomatchd/runbook.md#biomatchcalibrationends
 
       - alert: BiomatchGalleryOutgrows
         expr: max by (job, gallery, limit) (biomatch_gallery_size_used_ratio) > 0.8

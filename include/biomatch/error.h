@@ -182,6 +182,8 @@ enum grpc_status {
 	  "the request_id was used with another body; use a new one")                              \
 	X(ETARGET, "TARGET_UNSUPPORTED", FAILED_PRECONDITION,                                      \
 	  "the calibration cannot support the purpose's target rate over so many references")      \
+	X(EMEASURING, "GALLERY_MEASURING", UNAVAILABLE,                                            \
+	  "the gallery has grown, and the service is measuring it")                                \
 	X(EUNPREPARED, "NODE_UNPREPARED", FAILED_PRECONDITION,                                     \
 	  "another node could not follow this change")                                             \
 	X(EKEYNEWEST, "KEY_NEWEST", FAILED_PRECONDITION,                                           \

@@ -815,7 +815,7 @@ commands:
         to 30000), each among all others, and prints the share for whom somebody was found (FPIR) and the share who were
         missed (FNIR) by threshold, with 95 % intervals. Lists whoever looks like the same person under another name.
         It also lists the pairs that set the thresholds; record twins with `cases look-alikes`, and measure again.
-        The service keeps the result, and searches by it for purposes with `calibration: gallery`; with `--dry-run` it
+        The service also measures by itself. It keeps this result in place of its own; with `--dry-run` it
         keeps nothing. Other searches come first. The purpose needs the operation `calibrate`.
       PACK PICTURES: >-
         Measures how well a model pack distinguishes people, on pictures of known people: a directory below PICTURES for

@@ -152,13 +152,13 @@ static json_t *calendar_line(const struct ends_line *line, int64_t now_ms)
 	const struct ends_kind *kind = &ends_kinds[line->what];
 	char date[UTC_SIZE];
 
-	return json_pack("{s:s,s:s,s:o,s:s,s:I,s:b,s:b,s:I,s:s,s:s+}", "what", kind->what, "title",
+	return json_pack("{s:s,s:s,s:o,s:s,s:I,s:b,s:b,s:I,s:s,s:s}", "what", kind->what, "title",
 			 kind->title, "name", json_page_text(line->name), "date",
 			 utc_format_time(line->ends_ms / 1000, date), "days",
 			 (json_int_t)((line->ends_ms - now_ms) / CLOCK_DAY_MS), "ended",
 			 line->ends_ms <= now_ms, "due", line->due > 0, "more",
 			 (json_int_t)(line->due ?: line->count) - 1, "then", kind->then, "command",
-			 kind->command, line->what == ENDS_MEASUREMENT ? line->name : "");
+			 kind->command);
 }
 
 json_t *calendar_json(const struct ops *ops)

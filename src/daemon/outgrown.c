@@ -17,11 +17,9 @@ static void outgrown_print_gallery(const struct gallery_info *gallery,
 	if (calibrated->used > SERVICE_LIMIT_NEAR)
 		printf("warning: gallery %s has %" PRIu64
 		       " references, and purpose %s cannot search more than %" PRIu64
-		       "; %srun `biomatch calibrate --gallery=%s`\n",
+		       "; raise its target_fpir\n",
 		       gallery->name, gallery->encounters, calibrated->purpose,
-		       calibrated->references,
-		       calibrated->can_measure ? "" : "give it `calibration: gallery`, and ",
-		       gallery->name);
+		       calibrated->references);
 }
 
 int outgrown_print(const struct policy *policy, const struct pack *pack,

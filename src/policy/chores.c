@@ -30,9 +30,9 @@ static bool chores_refuses_duplicates(const struct policy_purpose *p)
 	return p->duplicate_check || p->cases.open & BIT(CASE_DUPLICATE);
 }
 
-static bool chores_needs_measuring(const struct policy_purpose *p)
+static bool chores_needs_commissioning(const struct policy_purpose *p)
 {
-	return p->pad_bpcer > 0 || (p->target_fpir && policy_goes_by_gallery(p));
+	return p->pad_bpcer > 0;
 }
 
 static bool chores_lists_renewals(const struct policy_purpose *p)
@@ -51,7 +51,7 @@ static const struct chore {
 	{POLICY_AUDIT, chores_always, "to read the audit log"},
 	{POLICY_REPORT, chores_has_error_rates, "to see the error rates"},
 	{POLICY_DUPLICATES, chores_refuses_duplicates, "to find people with two ids"},
-	{POLICY_CALIBRATE, chores_needs_measuring, "to commission cameras and measure galleries"},
+	{POLICY_CALIBRATE, chores_needs_commissioning, "to commission cameras"},
 	{POLICY_LIST, chores_lists_renewals, "to list the references to renew"},
 };
 

@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/names.h"
 #include "base/partition.h"
@@ -199,4 +200,21 @@ bool policy_next_gallery(const struct policy *policy, struct policy_gallery *gal
 		*gallery =
 			(struct policy_gallery){next, policy_gallery_rules(policy, next)->id_rule};
 	return next;
+}
+
+struct policy_cases policy_duplicate_terms(const struct policy *policy, const char *gallery)
+{
+	struct policy_cases out = {0};
+	size_t n;
+	const struct policy_purpose *purposes = policy_purposes(policy, &n);
+
+	for (const struct policy_purpose *p = purposes; p < purposes + n; p++) {
+		if (!(p->cases.open & 1u << POLICY_CASE_DUPLICATE) || p->rehearsal ||
+		    !policy_has_gallery(p, gallery))
+			continue;
+		out.keep_ms = MAX(out.keep_ms, p->cases.keep_ms);
+		out.min_rank = MAX(out.min_rank, p->cases.min_rank);
+		out.second_officer |= p->cases.second_officer & 1u << POLICY_CASE_DUPLICATE;
+	}
+	return out;
 }

@@ -37,5 +37,11 @@ const char *policy_next_sharing(const struct policy *policy, const char *gallery
  */
 struct policy_purpose policy_admission(const struct policy *policy,
 				       const struct policy_purpose *purpose, const char *gallery);
+/*
+ * Returns the terms of a case about two ids on file; keep_ms is 0 if no purpose opens one. They are
+ * the strictest of the gallery's counters, so the caller's purpose cannot make one officer enough.
+ * The case holds no picture or template, so the longest `keep` does no harm.
+ */
+struct policy_cases policy_duplicate_terms(const struct policy *policy, const char *gallery);
 
 #endif

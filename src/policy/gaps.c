@@ -155,7 +155,7 @@ static void gaps_review_gallery(const struct policy *policy, const char *gallery
 			findings_add(to,
 				     "purpose %s writes to gallery %s without its duplicate "
 				     "check" FINDINGS_REMEDY
-				     "give the purpose the `target_fpir` and `calibration` of the "
+				     "give the purpose the `target_fpir` of the "
 				     "gallery's other writers",
 				     p->name, gallery);
 		else if (all.searcher && !rules->duplicate_check && !p->duplicate_check)

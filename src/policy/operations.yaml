@@ -144,6 +144,7 @@ duplicates:
     nothing: [FindDuplicates, RankDuplicates]
     listed:
       OpenDuplicateCase: run biomatch duplicates --open-cases again
+      near_miss: the daemon opens the case again, or else run biomatch duplicates --open-cases
 backup:
   text: the whole store, sealed to a key that the caller names
   one_node:

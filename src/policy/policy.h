@@ -32,6 +32,8 @@
 #define POLICY_MAX_WINDOW_MS (UINT64_C(7) * 24 * 3600 * 1000)
 /* The default search_fmr. tests/accuracy/README.md has the figures by which it was chosen. */
 #define POLICY_FLOOR_FMR 0.000002
+/* With fewer people in its sample, a gallery is small, and is compared more strictly. */
+#define POLICY_SMALL_GALLERY 300
 /* The longest time that a case may be kept. */
 #define POLICY_MAX_CASE_MS (UINT64_C(36525) * 24 * 3600 * 1000)
 

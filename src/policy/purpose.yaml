@@ -160,11 +160,11 @@ calibration:
   grave: true
   evaluate: written
   text: >-
-    What turns the targets into thresholds. pack: the model pack's calibration, for searches of some 20,000
-    references. gallery: the service's own people. Comparisons become as much stricter as the strangers of the
-    gallery need (docs/accuracy.md). Searches go by what `biomatch calibrate --gallery` has measured, for any size;
-    a gallery that was never measured is searched by the pack's. extrapolated: the same, and a target_fpir down to a
-    hundredth of what was measured is extrapolated. See docs/operate.md#search-a-large-gallery.
+    What turns the targets into thresholds. pack: the model pack's calibration, and for a search beyond it what the
+    daemon has measured on the gallery. gallery: the service's own people. Comparisons become as much stricter as the
+    strangers of the gallery need (docs/accuracy.md), and searches go by the measurement as soon as there is one.
+    extrapolated: the same, and a target_fpir down to a hundredth of what was measured is extrapolated. See
+    docs/operate.md#search-a-large-gallery.
 neighbours:
   words: correction by neighbours
   quiet: true
@@ -176,9 +176,9 @@ neighbours:
   evaluate: written
   text: >-
     on: each score is corrected by the faces' neighbours in a sample of the gallery, so that the targets hold on your
-    own people. A purpose without galleries keeps a sample of the references that it has compared, in memory. Only a
-    measurement of the pack itself needs off. See
-    docs/accuracy.md#your-own-people.
+    own people. A purpose without galleries keeps a sample of the references that it has compared, in memory. Until
+    the sample has 300 people, a stricter rule applies to whatever admits somebody: see
+    docs/decisions.md#small-galleries. Only a measurement of the pack itself needs off.
 max_candidates:
   words: most candidates
   kind: count

@@ -126,6 +126,7 @@ const struct policy_replay policy_replays[] = {
 	{.operation = "liveness", .how = POLICY_REPLAY_NOTHING, .under = POLICY_CALIBRATE, .advice = NULL},
 	{.operation = "load", .how = POLICY_REPLAY_NOTHING, .under = POLICY_ADMIN, .advice = NULL},
 	{.operation = "mend", .how = POLICY_REPLAY_LISTED, .under = POLICY_ADMIN, .advice = "check the store with --fsck"},
+	{.operation = "near_miss", .how = POLICY_REPLAY_LISTED, .under = POLICY_DUPLICATES, .advice = "the daemon opens the case again, or else run biomatch duplicates --open-cases"},
 	{.operation = "policy", .how = POLICY_REPLAY_NOTHING, .under = POLICY_READ_POLICY, .advice = NULL},
 	{.operation = "protection", .how = POLICY_REPLAY_REPEATED, .under = POLICY_ADMIN, .advice = NULL},
 	{.operation = "release", .how = POLICY_REPLAY_REPEATED, .under = POLICY_HOLD, .advice = NULL},

@@ -1,6 +1,7 @@
 /* Checks a purpose's target rates against the model pack's calibration. */
 #include <math.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "option.h"
 
@@ -29,10 +30,22 @@ static unsigned targets_count_attempts(const struct policy_purpose *p)
 	return p->max_frames * others;
 }
 
-/* Without gallery_size, a search of one reference is checked here. The service checks each one. */
+/*
+ * Without gallery_size, a search of one reference is checked here. The service checks each one.
+ * The pack is needed only until the gallery has the 3/FPIR people for a measurement of its own.
+ */
+static uint64_t targets_count_references(const struct policy_purpose *p)
+{
+	const uint64_t stated = p->gallery_size ?: 1;
+
+	return p->expected_only || !p->target_fpir
+		       ? stated
+		       : (uint64_t)fmin((double)stated, ceil(3 * p->max_frames / p->target_fpir));
+}
+
 static uint64_t targets_count_comparisons(const struct policy_purpose *p)
 {
-	return (p->gallery_size ?: 1) * p->max_frames;
+	return targets_count_references(p) * p->max_frames;
 }
 
 static int targets_check_fmr(struct policy_loader *l, const struct yaml_value *map,
@@ -65,19 +78,21 @@ static int targets_check_fpir(struct policy_loader *l, const struct yaml_value *
 {
 	const uint64_t n = targets_count_comparisons(p);
 	double fmr = policy_search_fmr(p->target_fpir, n), smallest, least;
+	uint64_t people;
 	float score;
 
 	if (policy_goes_by_gallery(p) || !p->target_fpir ||
 	    !pack_threshold(l->pack, fmr, &score, &smallest))
 		return 0;
-	least = targets_find_least(smallest, n);
+	/* From this many people on, the least rate of the pack can also be measured. */
+	people = p->expected_only ? UINT64_MAX : (uint64_t)sqrt(3 / smallest) + 2;
+	least = targets_find_least(smallest, MIN(p->gallery_size ?: 1, people) * p->max_frames);
 	return POLICY_FAIL(
 		l, yaml_find(map, "target_fpir"),
 		"target_fpir %g over %llu references with max_frames %u needs a false "
 		"match rate of %.3g, calibration %s supports %g; the smallest target is %g, one "
-		"stranger in %.0f, unless you measure the gallery and state calibration: "
-		"extrapolated",
-		p->target_fpir, (unsigned long long)(p->gallery_size ?: 1), p->max_frames, fmr,
+		"stranger in %.0f, unless you state calibration: gallery or extrapolated",
+		p->target_fpir, (unsigned long long)targets_count_references(p), p->max_frames, fmr,
 		l->pack->calibration_id, smallest, least, 1 / least);
 }
 

@@ -234,17 +234,16 @@ void service_list_ends(struct service *service, struct ends *list);
 
 /* A gallery's maximum number of references, under the strictest purpose. */
 struct service_limit {
-	char purpose[65]; /* "" if no purpose searches the gallery */
+	char purpose[65]; /* "" if no purpose has such a limit */
 	uint64_t references;
-	double used;      /* the gallery's share of them; 0 without a purpose */
-	bool can_measure; /* the purpose goes by a measurement of the gallery, if there is one */
+	double used; /* the gallery's share of them; 0 without a purpose */
 };
 /* Above this share, the alert BiomatchGalleryOutgrows fires. */
 #define SERVICE_LIMIT_NEAR 0.8
 struct service_limits {
 	struct service_limit designed;   /* gallery_size */
-	struct service_limit calibrated; /* searches of a larger gallery are refused */
-	struct service_limit by_pack;    /* the same, of the purposes that no measurement helps */
+	struct service_limit calibrated; /* searches fail beyond it, and no measurement can help */
+	struct service_limit enforced;   /* the same, if enrolments are refused at it */
 };
 /* Finds a gallery's limits. This needs no running service. */
 int service_limits_under(const struct policy *policy, const struct pack *pack,

@@ -4,7 +4,7 @@ FACES := $(or $(BIOMATCH_DATA),../shared/data)/faces/lfw_dev
 FAIRFACE ?= $(dir $(FACES))fairface
 
 # Measurements are of the default pack, unless TEST_PACK names the other.
-MEASUREMENTS := accuracy $(addprefix accuracy-,faults morphs cutting people journeys liveness lanes doors import)
+MEASUREMENTS := accuracy $(addprefix accuracy-,faults morphs cutting people journeys liveness lanes doors import sizes)
 MEASURED := $(if $(filter faceplugin,$(TEST_PACK)),build/packs/faceplugin-0.0.1,build/test-packs/sface-1.0.0)
 $(MEASUREMENTS): export TEST_PACK := $(or $(TEST_PACK),sface)
 $(MEASUREMENTS): $(MEASURED)/manifest.yaml
@@ -90,6 +90,10 @@ accuracy-doors: all
 	TMPDIR=/dev/shm tests/accuracy/real_door.py $B $(FACES) "$(CLONES)" strangers
 	TMPDIR=/dev/shm tests/accuracy/strangers.py $B $(FACES) "$(CLONES)"
 	TMPDIR=/dev/shm tests/accuracy/small_offices.py $B $(FACES) "$(CLONES)"
+
+accuracy-sizes: all
+	TMPDIR=/dev/shm tests/accuracy/small_galleries.py $B $(dir $(FACES)) "$(or $(SETS),build/sets)"
+	TMPDIR=/dev/shm tests/accuracy/growing.py $B $(dir $(FACES))
 
 accuracy-import: all
 	TMPDIR=/dev/shm tests/accuracy/import_copies.py $B $(FACES)/../london "$(CLONES)"

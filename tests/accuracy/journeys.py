@@ -12,7 +12,7 @@ SETS    has these research sets in folders of their names, at any depth. A set t
           fgnet    the FG-NET Aging Database: 001A02.JPG, ...
 OUT     gets journeys.svg, drawn from the latest results of the parts cameras and press
 
-The parts are cameras, press, strangers, duplicates, returning, commuters, attacks, faults and unknown.
+The parts are cameras, press, strangers, small, duplicates, returning, commuters, attacks, faults and unknown.
 `journeys` stands for cameras, press and attacks.
 Of numbered people, only the odd ones are used.
 Every decision is a daemon's, with the pack sface unless TEST_PACK names the other. Draws are always the same.
@@ -32,7 +32,7 @@ import tempfile
 
 import face_sets
 
-PARTS = {**{part: "Journeys.test_" + part for part in ("cameras", "press", "strangers", "duplicates", "returning", "commuters")},
+PARTS = {**{part: "Journeys.test_" + part for part in ("cameras", "press", "strangers", "duplicates", "returning", "commuters", "small")},
          "attacks": "Attacks", "faults": "Faults", "unknown": "UnknownCameras"}
 if "journeys" in sys.argv[5:]:
     sys.argv[5:] = [part for part in sys.argv[5:] if part != "journeys"] + ["cameras", "press", "attacks"]
@@ -55,6 +55,7 @@ from border import BUDGETS, THROUGH, Border, Traveller, encoded, opened, taken, 
 # The first picture of each person of Caltech's set, model-labelled. 388 to 392 are single pictures and drawings.
 CALTECH = (1, 22, 42, 47, 69, 90, 113, 133, 138, 159, 164, 169, 174, 194, 215, 240, 262, 267, 286, 306, 326, 346, 366, 393, 398, 418)
 OTHERS = 400  # of LFW, in the register
+FEW = 30  # in each gallery, at the start of the part small
 PRESS = 80  # people of LFW who travel
 DUPLICATES = 60  # people of LFW who apply under a second number
 TEMPLATES = {}  # by path; each is extracted once, for all parts
@@ -277,6 +278,16 @@ class Journeys(Measure):
         everybody = self.play("cameras", self.people(rounds=2))
         groups = sorted({group for who, _ in everybody for group in who.groups})
         print_table(("group, all transactions", *HEAD), [(group, *summary([row for row in everybody if group in row[0].groups])) for group in groups])
+
+    def test_small(self):
+        """The travellers stay in the galleries, which never reach the size at which the stricter rule ends."""
+        faces = self.templates([one.path for one in students()[:FEW // 2] + others()[:FEW // 2]])
+        for (number, face), gallery in itertools.product(enumerate(faces), ("arrivals", "visitors", "drivers", "residents")):
+            self.office.enrols("preparation", gallery, "other-%d" % number, face)
+        played, strangers = self.travel(self.people(rounds=1))
+        self.assertTrue(self.office.verify("other-0", faces[0], gallery="residents", purpose="investigation").basis.small_gallery)
+        print_table(("small galleries", *HEAD, "strangers through"),
+                    [(name, *summary(played[name]), passed(strangers[name])) for name in BUDGETS if name in played])
 
     def test_press(self):
         self.play("press", [list(self.press())])

@@ -180,7 +180,7 @@ static void test_every_field_of_a_write_has_a_keeper(void **state)
 		 "PendingWrite has it", 0},
 		{"document age", "the verdict replaces the comparison that it was for", 0},
 		{"enrolled_at model has_image recognisability", "only answers set it", 0},
-		{"request_id session can_resend examined rehearsal",
+		{"request_id session can_resend examined outgrow rehearsal",
 		 "it concerns only the first call", 0},
 		{0},
 	};
@@ -224,6 +224,7 @@ static const struct admission whole_write = {
 	NULL /* probe: pending_load_face reads it */,
 	true,
 	true,
+	false /* may_outgrow: an officer has not agreed to stop the searches */,
 	true,
 	false /* needs_match: the verdict replaces that match */,
 	wanted,

@@ -147,7 +147,8 @@ static void test_zone_is_referred(void **state)
 	double smallest;
 	struct exchange x;
 
-	assert_int_equal(pack_threshold(l->pack, 0.0001, &match, &smallest), 0);
+	/* In a small gallery, the zone reaches up to the last point. */
+	assert_int_equal(pack_threshold(l->pack, 0.000002, &match, &smallest), 0);
 	assert_int_equal(pack_threshold(l->pack, 0.01, &refer, &smallest), 0);
 	draw(victim, dim, &seed);
 	enrol(l, victim);

@@ -224,16 +224,17 @@ static void check_shown(struct loopback *l, const char *gallery, const char *id,
 	exchange_close(&x);
 }
 
-static void expect_unsupported(struct people *p, const char *purpose, const char *says)
+static void expect_search(struct people *p, const char *purpose, const char *reason,
+			  const char *says)
 {
 	char *galleries[] = {TEXT(p->gallery)};
 	float face[PACK_MAX_DIM];
 	struct exchange x;
 
 	people_draw(p, face);
-	assert_null(identify_for(p->l, &x, purpose, galleries, 1, face));
-	assert_string_equal(x.reason, "TARGET_UNSUPPORTED");
-	if (!strstr(x.text, says) || !strstr(x.text, "biomatch calibrate --gallery people"))
+	identify_for(p->l, &x, purpose, galleries, 1, face);
+	assert_string_equal(x.reason, reason);
+	if (!strstr(x.text, says))
 		fail_msg("%s", x.text);
 	exchange_close(&x);
 }
@@ -307,7 +308,7 @@ static void test_measures_what_is_true(void **state)
 	char id[96];
 
 	people_make(&p, 0, LARGE, 4, 0);
-	expect_unsupported(&p, "stricter", "never measured");
+	expect_search(&p, "stricter", "GALLERY_MEASURING", "0 % done");
 	all = measure(l, &x, "people", PROBES, &suspects);
 	assert_int_equal(all->searched, PROBES);
 	assert_int_equal(all->references, LARGE + LARGE / 4);
@@ -316,7 +317,8 @@ static void test_measures_what_is_true(void **state)
 	check_points(all);
 	keep(l, "people", all->measurement, id);
 	check_searches(&p, id, threshold_of(all, 0.05));
-	expect_unsupported(&p, "stricter", "1000 probes support 0.00299");
+	/* The job will search for more people. */
+	expect_search(&p, "stricter", "GALLERY_MEASURING", "gallery people");
 	exchange_close(&x);
 }
 
@@ -337,7 +339,7 @@ static void test_extrapolates_where_allowed(void **state)
 	all = measure(l, &x, "people", PROBES, &suspects);
 	assert_null(all->points[0]->fnir);
 	keep(l, "people", all->measurement, id);
-	expect_unsupported(&p, "stricter", "1000 probes support");
+	expect_search(&p, "stricter", "GALLERY_MEASURING", "gallery people");
 	threshold = threshold_of(all, all->least_fpir / 10);
 	/* The first who was enrolled is found, by a threshold between two of the steps. */
 	p.seed = 12;
@@ -365,9 +367,9 @@ static void test_names_who_is_there_twice(void **state)
 	all = measure(l, &x, "people", 0, &suspects);
 	assert_int_equal(all->searched, 330);
 	assert_int_equal(suspects, 60);
-	/* At a target of 0.2 they are the strangers that are found, and count. */
-	assert_true(all->points[1]->fpir->rate * 330 > 45);
-	assert_true(all->points[0]->fpir_without_suspects->rate < all->points[0]->fpir->rate);
+	/* They raise no threshold to their own scores. */
+	for (size_t i = 0; i < all->n_points; i++)
+		assert_true(all->points[i]->threshold < 0.5f);
 	exchange_close(&x);
 }
 
@@ -444,18 +446,38 @@ static void make_small(Biomatch__Node__V1__Measurement *measurement)
 	measurement->references = 49;
 }
 
-/* What the metrics say of it. */
-static struct calibration_use calibration_of(struct loopback *l, const char *gallery)
+/* Returns the age of the stored measurement, in years. */
+static double age_of(struct loopback *l, const char *gallery)
 {
-	struct calibration_use used;
+	Biomatch__Node__V1__Measurement *stored;
 	struct gallery_snapshot *snapshot;
 	struct gallery_info info;
+	struct arena arena = {0};
+	double age;
 
 	assert_int_equal(gallery_snapshot_open(l->store, &snapshot), 0);
 	assert_int_equal(gallery_find(snapshot, gallery, &info), 0);
 	gallery_snapshot_close(snapshot);
-	assert_int_equal(calibration_read_use(l->service, &info, &used), 0);
-	return used;
+	assert_int_equal(measurement_read(l->service, &info, &arena, &stored), 0);
+	assert_non_null(stored);
+	age = (double)(clock_wall_ms() - stored->measured_ms) / CALIBRATION_AGE_MS;
+	arena_deinit(&arena);
+	return age;
+}
+
+/* Checks whether a search of the first n galleries goes by the pack's calibration. */
+static void expect_by_pack(struct people *p, char **galleries, size_t n, bool by_pack)
+{
+	const Biomatch__V1__IdentifyResponse *reply;
+	float face[PACK_MAX_DIM];
+	struct exchange x;
+
+	people_draw(p, face);
+	reply = identify_for(p->l, &x, "strict", galleries, n, face);
+	if (!reply)
+		fail_msg("%s", x.text);
+	assert_int_equal(!strchr(reply->basis->calibration_id, '@'), by_pack);
+	exchange_close(&x);
 }
 
 static uint64_t galleries_due(struct loopback *l)
@@ -471,14 +493,12 @@ static uint64_t galleries_due(struct loopback *l)
 	return 0;
 }
 
-static void test_ends_at_its_bounds(void **state)
+static void test_the_pack_serves_beyond_its_bounds(void **state)
 {
 	struct loopback *l = *state;
 	struct people p = {l, "people", l->pack->dim, 14}, other = {l, "others", l->pack->dim, 15};
 	char *galleries[] = {TEXT("people"), TEXT("others")};
 	const Biomatch__V1__MeasureGalleryResponse *all;
-	const Biomatch__V1__IdentifyResponse *reply;
-	float face[PACK_MAX_DIM];
 	struct exchange x;
 	size_t suspects;
 	char id[96];
@@ -490,33 +510,20 @@ static void test_ends_at_its_bounds(void **state)
 	check_shown(l, "people", NULL, 0);
 	keep(l, "people", all->measurement, id);
 	check_shown(l, "people", id, 100);
-	assert_false(calibration_of(l, "others").is_kept);
-	assert_true(calibration_of(l, "people").is_kept);
-	assert_float_equal(calibration_of(l, "people").references, 0.5, 1e-9);
-	assert_true(calibration_of(l, "people").age < 0.5);
 	exchange_close(&x);
-	/* Half of the target for each; the other gallery is small enough for the pack. */
-	people_draw(&p, face);
-	reply = identify_for(l, &x, "strict", galleries, 1, face);
-	assert_non_null(reply);
-	exchange_close(&x);
-	assert_null(identify_for(l, &x, "strict", galleries, 2, face));
-	assert_string_equal(x.reason, "TARGET_UNSUPPORTED");
-	exchange_close(&x);
-	reply = identify_for(l, &x, "strict", galleries + 1, 1, face);
-	assert_non_null(reply);
-	assert_string_equal(reply->basis->calibration_id, l->pack->calibration_id);
-	exchange_close(&x);
+	expect_by_pack(&p, galleries, 1, false);
+	expect_by_pack(&p, galleries + 1, 1, true);
+	/* 100 people do not support half of the target. */
+	expect_by_pack(&p, galleries, 2, true);
 	alter(l, make_old);
-	expect_unsupported(&p, "strict", "more than a year ago");
-	assert_true(calibration_of(l, "people").age > 1);
-	assert_false(calibration_of(l, "people").model > 0);
+	expect_by_pack(&p, galleries, 1, false);
 	alter(l, make_other);
-	expect_unsupported(&p, "strict", "other templates");
-	assert_true(calibration_of(l, "people").model > 0);
+	expect_by_pack(&p, galleries, 1, true);
 	alter(l, make_small);
-	expect_unsupported(&p, "strict", "more than twice the references");
-	assert_true(calibration_of(l, "people").references > 1);
+	expect_by_pack(&p, galleries, 1, true);
+	/* Neither the pack nor these people support 0.001. */
+	people_make(&p, 100, 600, 0, 0);
+	expect_search(&p, "stricter", "TARGET_UNSUPPORTED", "would need 2995 people");
 }
 
 static void refuse_measurement(struct loopback *l, const char *gallery, ProtobufCBinaryData sealed,
@@ -620,6 +627,11 @@ static void erase_even_second_names(struct db_txn *txn, void *ctx)
 	}
 }
 
+static bool is_erased(const char *subject)
+{
+	return *subject == 'a' && strtol(subject + strlen("also-s"), NULL, 10) % 2 == 0;
+}
+
 static void check_names_nobody(Biomatch__Node__V1__Measurement *measurement)
 {
 	assert_int_equal(measurement->n_closest, 0);
@@ -641,10 +653,8 @@ static void test_pairs_name_nobody_who_was_erased(void **state)
 	assert_true(all->n_threshold_pairs > 1);
 	for (size_t i = 0; i < all->n_threshold_pairs; i++) {
 		const Biomatch__V1__ThresholdPair *pair = all->threshold_pairs[i];
-		const char *number = strrchr(pair->subject_id, 's') + 1;
 
-		assert_string_equal(strrchr(pair->other_id, 's') + 1, number);
-		assert_int_equal(strtol(number, NULL, 10) % 2, 1);
+		assert_false(is_erased(pair->subject_id) || is_erased(pair->other_id));
 		assert_true(!i || pair->score <= all->threshold_pairs[i - 1]->score);
 	}
 	keep(l, "people", all->measurement, id);
@@ -673,7 +683,7 @@ static void check_renewed(Biomatch__Node__V1__Measurement *measurement)
 	assert_null(measurement->baseline->baseline);
 }
 
-static void test_the_job_renews_only_within_one_model(void **state)
+static void test_the_job_renews_every_year_and_for_a_new_model(void **state)
 {
 	struct loopback *l = *state;
 	struct people p = {l, "people", l->pack->dim, 20};
@@ -683,23 +693,23 @@ static void test_the_job_renews_only_within_one_model(void **state)
 		alter(l, make_old);
 		while (galleries_due(l))
 			loopback_tick(l);
-		assert_true(calibration_of(l, "people").age < 0.5);
+		assert_true(age_of(l, "people") < 0.5);
 		alter(l, check_renewed);
 	}
 	alter(l, make_other);
-	alter(l, make_old);
-	assert_int_equal(galleries_due(l), 0);
+	assert_int_equal(galleries_due(l), 1);
 }
 
-/* These 61 people support an FPIR of 0.05 among at most 63 references. */
-static void test_the_job_is_in_time_with_little_headroom(void **state)
+/* For two galleries, "strict" needs 119 people. Its pack serves up to 12,659 references. */
+static void test_the_job_is_due_only_if_it_helps(void **state)
 {
 	struct loopback *l = *state;
-	struct people p = {l, "people", l->pack->dim, 21};
+	struct people p = {l, "others", l->pack->dim, 21}, few = {l, "people", l->pack->dim, 24};
 
-	people_measured(&p, 61, 0);
+	people_make(&few, 0, 600, 0, 0);
+	people_make(&p, 0, 8800, 0, 0);
 	assert_int_equal(galleries_due(l), 0);
-	people_make(&p, 61, 62, 0, 0);
+	people_make(&p, 8800, 8900, 0, 0);
 	assert_int_equal(galleries_due(l), 1);
 }
 
@@ -730,7 +740,7 @@ static void test_the_job_continues_through_erasures(void **state)
 		if (erased.from < erased.to)
 			loopback_write(l, erase_next, &erased);
 	}
-	assert_true(calibration_of(l, "people").age < 0.5);
+	assert_true(age_of(l, "people") < 0.5);
 	alter(l, check_names_nobody);
 }
 
@@ -741,7 +751,7 @@ static void test_only_the_first_result_is_stored(void **state)
 	struct people p = {l, "people", l->pack->dim, 23};
 	struct policy_ref *policy = service_ref_policy(l->service);
 	Biomatch__Node__V1__Measurement *stored, fresh;
-	struct probing run = {.all = &fresh};
+	struct probing run = {.all = &fresh, .pack = l->pack};
 	struct gallery_snapshot *snapshot;
 	struct arena arena;
 
@@ -767,9 +777,9 @@ int main(void)
 		LOOPBACK_TEST(test_extrapolates_where_allowed),
 		LOOPBACK_TEST(test_names_who_is_there_twice),
 		LOOPBACK_TEST(test_pairs_name_nobody_who_was_erased),
-		LOOPBACK_TEST(test_ends_at_its_bounds),
-		LOOPBACK_TEST(test_the_job_renews_only_within_one_model),
-		LOOPBACK_TEST(test_the_job_is_in_time_with_little_headroom),
+		LOOPBACK_TEST(test_the_pack_serves_beyond_its_bounds),
+		LOOPBACK_TEST(test_the_job_renews_every_year_and_for_a_new_model),
+		LOOPBACK_TEST(test_the_job_is_due_only_if_it_helps),
 		LOOPBACK_TEST(test_the_job_continues_through_erasures),
 		LOOPBACK_TEST(test_only_the_first_result_is_stored),
 		LOOPBACK_TEST(test_refuses_what_it_did_not_measure),

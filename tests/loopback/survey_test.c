@@ -190,7 +190,7 @@ static void test_follows_the_gallery(void **state)
 	float own;
 
 	assert_int_equal(await_survey(l, "", 1), 0);
-	assert_float_equal(verify(l, LOOPBACK_LANE, 0, l->pack->calibration_id), by_pack, 1e-6);
+	assert_true(verify(l, LOOPBACK_LANE, 0, l->pack->calibration_id) > by_pack + 0.1f);
 	/* Those who are there twice would be twice the target by themselves. */
 	add_people(l, 20000, 300);
 	add_people(l, 1, 299);

@@ -678,7 +678,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: "a:8444", job: biomatchd, what: endpoint}
             exp_annotations:
-              summary: A certificate, a list, a measurement or a group of the estate ends soon, and needs a person.
+              summary: A certificate, a list or a group of the estate ends soon, and needs a person.
               runbook: /usr/share/doc/biomatchd/runbook.md#biomatchendssoon
 
   - name: BiomatchEndIsNear
@@ -1181,36 +1181,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: biomatchd, gallery: people, reason: stricter}
             exp_annotations:
-              summary: "The daemon has not renewed a gallery's calibration. Run biomatch calibrate --gallery before it ends."
+              summary: "The daemon has not renewed a gallery's calibration, or has found it markedly changed."
               runbook: /usr/share/doc/biomatchd/runbook.md#biomatchcalibrationnotrenewed
       - {eval_time: 12m, alertname: BiomatchCalibrationNotRenewed, exp_alerts: []}
-
-  - name: BiomatchCalibrationEnds
-    interval: 1m
-    input_series:
-      - series: 'biomatch_gallery_calibration_used_ratio{instance="a:8444",job="biomatchd",gallery="people",limit="age"}'
-        values: '0.85+0.01x9 0x5'
-      - series: 'biomatch_gallery_calibration_used_ratio{instance="a:8444",job="biomatchd",gallery="people",limit="references"}'
-        values: '0.5x20'
-      - series: 'biomatch_gallery_calibration_used_ratio{instance="a:8444",job="biomatchd",gallery="people",limit="model"}'
-        values: '0x11 1x5'
-    alert_rule_test:
-      - {eval_time: 4m, alertname: BiomatchCalibrationEnds, exp_alerts: []}
-      - eval_time: 7m
-        alertname: BiomatchCalibrationEnds
-        exp_alerts:
-          - exp_labels: {severity: warning, job: biomatchd, gallery: people, limit: age}
-            exp_annotations:
-              summary: "Searches of a gallery will be refused, or already are: its calibration ends."
-              runbook: /usr/share/doc/biomatchd/runbook.md#biomatchcalibrationends
-      - {eval_time: 11m, alertname: BiomatchCalibrationEnds, exp_alerts: []}
-      - eval_time: 13m
-        alertname: BiomatchCalibrationEnds
-        exp_alerts:
-          - exp_labels: {severity: warning, job: biomatchd, gallery: people, limit: model}
-            exp_annotations:
-              summary: "Searches of a gallery will be refused, or already are: its calibration ends."
-              runbook: /usr/share/doc/biomatchd/runbook.md#biomatchcalibrationends
 
   - name: BiomatchGalleryOutgrows
     interval: 1m

@@ -169,6 +169,8 @@ const (
 	// ReasonTargetUnsupported (FAILED_PRECONDITION): the calibration cannot support the purpose's target rate over so
 	// many references.
 	ReasonTargetUnsupported Reason = "TARGET_UNSUPPORTED"
+	// ReasonGalleryMeasuring (UNAVAILABLE): the gallery has grown, and the service is measuring it.
+	ReasonGalleryMeasuring Reason = "GALLERY_MEASURING"
 	// ReasonNodeUnprepared (FAILED_PRECONDITION): another node could not follow this change.
 	ReasonNodeUnprepared Reason = "NODE_UNPREPARED"
 	// ReasonKeyNewest (FAILED_PRECONDITION): the gallery is under the newest key; add one to the key file and reload

@@ -393,6 +393,7 @@ class Calls:
         rehearsal: _common.Rehearsal | _types.RehearsalDict | None = ...,
         skip_known: bool | None = ...,
         examined: bytes | None = ...,
+        outgrow: bool | None = ...,
     ) -> _enrolment_service.EnrolResponse:
         """Adds an encounter to a subject, which need not exist yet. Every call after the reply can find the
         reference."""
@@ -415,6 +416,7 @@ class Calls:
         rehearsal: _common.Rehearsal | _types.RehearsalDict | None = ...,
         skip_known: bool | None = ...,
         examined: bytes | None = ...,
+        outgrow: bool | None = ...,
     ) -> _enrolment_service.BulkEnrolResponse:
         """Enrols many faces on one stream, each as Enrol does: with its own request_id, its own entry in the audit
         log and its own response, in the order in which they are done. A stream that breaks is resumed by sending
@@ -441,6 +443,7 @@ class Calls:
         rehearsal: _common.Rehearsal | _types.RehearsalDict | None = ...,
         skip_known: bool | None = ...,
         examined: bytes | None = ...,
+        outgrow: bool | None = ...,
     ) -> _t.Generator[_enrolment_service.BulkEnrolResponse, None, None]:
         """Enrols many faces on one stream, each as Enrol does: with its own request_id, its own entry in the audit
         log and its own response, in the order in which they are done. A stream that breaks is resumed by sending
@@ -1670,6 +1673,7 @@ class AsyncCalls:
         rehearsal: _common.Rehearsal | _types.RehearsalDict | None = ...,
         skip_known: bool | None = ...,
         examined: bytes | None = ...,
+        outgrow: bool | None = ...,
     ) -> _enrolment_service.EnrolResponse:
         """Adds an encounter to a subject, which need not exist yet. Every call after the reply can find the
         reference."""
@@ -1692,6 +1696,7 @@ class AsyncCalls:
         rehearsal: _common.Rehearsal | _types.RehearsalDict | None = ...,
         skip_known: bool | None = ...,
         examined: bytes | None = ...,
+        outgrow: bool | None = ...,
     ) -> _enrolment_service.BulkEnrolResponse:
         """Enrols many faces on one stream, each as Enrol does: with its own request_id, its own entry in the audit
         log and its own response, in the order in which they are done. A stream that breaks is resumed by sending
@@ -1718,6 +1723,7 @@ class AsyncCalls:
         rehearsal: _common.Rehearsal | _types.RehearsalDict | None = ...,
         skip_known: bool | None = ...,
         examined: bytes | None = ...,
+        outgrow: bool | None = ...,
     ) -> _t.AsyncGenerator[_enrolment_service.BulkEnrolResponse, None]:
         """Enrols many faces on one stream, each as Enrol does: with its own request_id, its own entry in the audit
         log and its own response, in the order in which they are done. A stream that breaks is resumed by sending

@@ -229,7 +229,7 @@ static bool folder_status_is_hopeless(const struct biomatch_status *status)
 	default:
 		return !strcmp(status->reason, bm_error_reason(BM_EFOLLOWER)) ||
 		       !strcmp(status->reason, bm_error_reason(BM_EREPLAYDUE)) ||
-		       purpose_hint(status);
+		       !strcmp(status->reason, bm_error_reason(BM_ETARGET)) || purpose_hint(status);
 	}
 }
 

@@ -7,9 +7,6 @@
 #include "evaluation.h"
 #include "policy/review.h"
 
-/* The daemon takes no sample of fewer people (docs/accuracy.md#your-own-people). */
-#define FINDINGS_LEAST_SAMPLE 60
-
 const struct listing_words listing_words[LISTINGS] = {
 	[LISTING_FORMER] = {"former_differs", "Travellers on whom the former system differs",
 			    "One system let the person through, and the other did not. Either may "
@@ -175,10 +172,11 @@ static void findings_note_list(const struct evaluation *e, json_t **notes)
 		     "Rows with more frames than max_frames allows: %" PRIu64
 		     ". Their further frames were not sent.",
 		     e->unsent_frames);
-	findings_add(notes, e->people < FINDINGS_LEAST_SAMPLE && !p->without_neighbours,
-		     "The list has fewer than %d people, so no neighbours correct the scores. A "
-		     "real register may stop more.",
-		     FINDINGS_LEAST_SAMPLE);
+	findings_add(
+		notes, e->people < POLICY_SMALL_GALLERY && !p->without_neighbours,
+		"The list has fewer than %d people, so the stricter rule for small galleries "
+		"applied. A larger register stops fewer travellers, and matches more strangers.",
+		POLICY_SMALL_GALLERY);
 }
 
 static bool findings_has_one_network(const struct evaluation *e)

@@ -53,7 +53,10 @@ static void rules_begin(const struct rules *r, const char *name, const char *ope
 		r->is_fresh ? "attended" : "files");
 }
 
-/* `read` lets a purpose that only compares name the gallery whose sample corrects its scores. */
+/*
+ * `read` lets a purpose that only compares name the gallery whose sample corrects its scores. Until
+ * that gallery is full, the pack decides alone, so that the sample can only raise a threshold.
+ */
 static void rules_begin_decision(const struct rules *r, const char *name, unsigned slot,
 				 bool is_final)
 {
@@ -63,7 +66,7 @@ static void rules_begin_decision(const struct rules *r, const char *name, unsign
 	rules_begin(r, name, r->side->verifies ? "verify, extract" : "compare, extract, read",
 		    r->is_full ? RULES_PEOPLE : "none");
 	fprintf(r->out, "  raw_scores: true\n  neighbours: %s\n  calibration: %s\n",
-		p->without_neighbours ? "off" : "on",
+		p->without_neighbours || !r->is_full ? "off" : "on",
 		is_final && policy_goes_by_gallery(p) ? "gallery" : "pack");
 	if (r->side->verifies)
 		fprintf(r->out, "  max_references: 1\n  reference_types: [%s]\n",

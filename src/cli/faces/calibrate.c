@@ -77,33 +77,31 @@ static int measured_measure(struct cli *cli, struct measured *m,
 
 static void measured_print_points(const Biomatch__V1__MeasureGalleryResponse *all)
 {
-	struct table *table = table_new(5);
+	struct table *table = table_new(4);
 
-	table_add(table, "FPIR", "score", "measured (95 %)", "without suspects", "FNIR (95 %)",
-		  NULL);
+	table_add(table, "FPIR", "score", "measured (95 %)", "FNIR (95 %)", NULL);
 	for (size_t i = 0; i < all->n_points; i++) {
 		const Biomatch__V1__SearchPoint *point = all->points[i];
-		char target[32], score[32], shares[3][64];
+		char target[32], score[32], shares[2][64];
 
 		snprintf(target, sizeof(target), "%.3g", point->target_fpir);
 		snprintf(score, sizeof(score), "%.4f", (double)point->threshold);
 		table_add(table, target, score, share_text(point->fpir, "extrapolated", shares[0]),
-			  share_text(point->fpir_without_suspects, "", shares[1]),
-			  share_text(point->fnir, "not stated", shares[2]), NULL);
+			  share_text(point->fnir, "not stated", shares[1]), NULL);
 	}
 	table_print(table);
 	table_free(table);
 }
 
-static void measured_print_suspects(const json_t *suspects)
+static void measured_print_suspects(const json_t *suspects, const char *gallery)
 {
 	const json_t *pair;
 	size_t i;
 
 	if (json_array_size(suspects))
-		printf("\n%zu look like somebody else, and count as false positives. Of those who "
-		       "are one person, merge\nor delete one name and measure again:\n",
-		       json_array_size(suspects));
+		printf("\n%zu look like somebody else. They raise no threshold. Send them to the "
+		       "officers with\nbiomatch duplicates %s --open-cases:\n",
+		       json_array_size(suspects), gallery);
 	json_array_foreach(suspects, i, pair)
 	{
 		const json_t *other = json_object_get(pair, "duplicate");
@@ -159,11 +157,11 @@ static void measured_print(const Biomatch__V1__MeasureGalleryResponse *all, cons
 	       all->least_fpir);
 	if (all->n_points && !all->points[0]->fnir)
 		puts("The FNIR is not stated: too few people have several encounters in use.");
-	measured_print_suspects(suspects);
-	if (all->n_threshold_pairs)
-		measured_print_pairs(all);
-	if (all->n_threshold_pairs || json_array_size(suspects))
-		measured_print_advice(gallery);
+	measured_print_suspects(suspects, gallery);
+	if (!all->n_threshold_pairs)
+		return;
+	measured_print_pairs(all);
+	measured_print_advice(gallery);
 }
 
 static int measured_keep(struct cli *cli, const struct measured *m, json_t **out)

@@ -40,15 +40,14 @@ void plan_ask(struct plan *plan, struct folder_worker *worker)
 		plan->is_unsearched |= !r->searches;
 		plan->keeps_images = r->keeps_images;
 		plan->supersedes = r->supersedes;
-		plan_read_limit(r->pack_limit, &plan->by_pack);
-		plan_read_limit(r->measured_limit, &plan->measured);
+		plan_read_limit(r->pack_limit, &plan->limit);
 	}
 }
 
 void plan_check_room(struct plan *plan, struct folder *folder, const struct item *items, size_t n)
 {
 	const struct options *o = &folder->cli->options;
-	const struct plan_limit *limit = &plan->by_pack;
+	const struct plan_limit *limit = &plan->limit;
 	const uint64_t before = plan->references + plan->rehearsed;
 	uint64_t after = before;
 	char message[384];
@@ -65,19 +64,17 @@ void plan_check_room(struct plan *plan, struct folder *folder, const struct item
 		snprintf(message, sizeof(message),
 			 "the import stops, because gallery %.64s would have %" PRIu64
 			 " references. Purpose %s can search at most %" PRIu64
-			 " with the pack's calibration, and would fail with TARGET_UNSUPPORTED",
+			 ", which are too few to be measured for more",
 			 o->args[0], after, limit->purpose, limit->references);
-		folder_stop(folder, EXIT_SERVICE,
-			    &(struct failure){.reason = bm_error_reason(BM_ETARGET),
-					      .message = message,
-					      .hint = "import fewer pictures, raise the purpose's "
-						      "target_fpir, or "
-						      "give it 'calibration: gallery'; --confirm "
-						      "goes on anyway"});
+		folder_stop(
+			folder, EXIT_SERVICE,
+			&(struct failure){.reason = bm_error_reason(BM_ETARGET),
+					  .message = message,
+					  .hint = "import fewer pictures, or raise the purpose's "
+						  "target_fpir; --confirm goes on anyway"});
 		return;
 	}
-	plan->by_pack.is_passed = *limit->purpose && after > limit->references;
-	plan->measured.is_passed = *plan->measured.purpose && after > plan->measured.references;
+	plan->limit.is_passed = *limit->purpose && after > limit->references;
 	if (o->dry_run)
 		plan->rehearsed += after - before;
 }
@@ -114,16 +111,10 @@ void plan_print(const struct plan *plan, const char *gallery, bool any_is_new)
 			   why);
 		print_fact("", "after the import, run: biomatch duplicates %s", gallery);
 	}
-	if (plan->by_pack.is_passed)
+	if (plan->limit.is_passed)
 		print_fact("too large",
 			   "purpose %s cannot search more than %" PRIu64
-			   " references; raise its target_fpir, or give it 'calibration: gallery'",
-			   plan->by_pack.purpose, plan->by_pack.references);
-	if (plan->measured.is_passed) {
-		print_fact("to measure",
-			   "purpose %s cannot search more than %" PRIu64
-			   " references until the gallery is measured",
-			   plan->measured.purpose, plan->measured.references);
-		print_fact("", "after the import, run: biomatch calibrate --gallery=%s", gallery);
-	}
+			   " references, until the gallery has enough people to be measured; or "
+			   "raise its target_fpir",
+			   plan->limit.purpose, plan->limit.references);
 }

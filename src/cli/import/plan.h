@@ -24,12 +24,12 @@ struct plan {
 	struct id_rule rule;
 	uint64_t references;
 	uint64_t rehearsed; /* the references that a dry run would have added so far */
-	struct plan_limit by_pack, measured;
+	struct plan_limit limit;
 };
 
 /* Asks the service. A failure that concerns all files stops the folder's run. */
 void plan_ask(struct plan *plan, struct folder_worker *worker);
-/* Stops the run if these items would take the gallery beyond the pack's calibration. */
+/* Stops the run if these items would take the gallery beyond a limit that no measurement raises. */
 void plan_check_room(struct plan *plan, struct folder *folder, const struct item *items, size_t n);
 /* Returns whether two ids mean one subject under the gallery's rule. */
 bool plan_is_one_subject(const struct plan *plan, const char *a, const char *b);

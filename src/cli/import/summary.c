@@ -184,14 +184,13 @@ int summary_print_json(const struct summary *summary, const char *report)
 		{"portraits_added", summary->images_added},
 	};
 	const struct plan *plan = summary->plan;
-	json_t *root =
-		json_pack("{s:o, s:f, s:o, s:o, s:o, s:o, s:b, s:b, s:b}", "reasons",
-			  folder_tally_json(&summary->tally), "seconds", summary_seconds(summary),
-			  "report", text_json(report), "mixed", summary_mixed_json(summary),
-			  "pairs", summary->pairs ? json_incref(summary->pairs) : json_array(),
-			  "first_ids", summary_first_ids_json(summary), "faces_compared",
-			  plan->compares && !plan->is_unsearched, "too_large",
-			  plan->by_pack.is_passed, "to_measure", plan->measured.is_passed);
+	json_t *root = json_pack(
+		"{s:o, s:f, s:o, s:o, s:o, s:o, s:b, s:b}", "reasons",
+		folder_tally_json(&summary->tally), "seconds", summary_seconds(summary), "report",
+		text_json(report), "mixed", summary_mixed_json(summary), "pairs",
+		summary->pairs ? json_incref(summary->pairs) : json_array(), "first_ids",
+		summary_first_ids_json(summary), "faces_compared",
+		plan->compares && !plan->is_unsearched, "too_large", plan->limit.is_passed);
 	int result = 0;
 
 	for (size_t i = 0; !result && i < sizeof(fields) / sizeof(fields[0]); i++)

@@ -61,6 +61,7 @@ struct upload {
 	uint64_t items;
 	bool pauses; /* the service asked to wait: the stream ends, and another one begins */
 	struct folder_answer paused;
+	char progress[160]; /* of the gallery's measurement, as it was last shown */
 	struct enrolment enrolment;
 	struct probe probe;
 	bool has_probe;
@@ -93,6 +94,7 @@ static bool upload_make_request(struct upload *u, struct item *item)
 	}
 	item_request(item, options, &u->probe, &u->enrolment);
 	u->enrolment.message.skip_known = u->job->skips_known;
+	u->enrolment.message.outgrow = options->confirm && u->job->skips_known;
 	u->enrolment.message.examined = item->examined;
 	item->sent = true;
 	return true;
@@ -182,6 +184,23 @@ static void upload_set_window(struct upload *u, unsigned window)
 		u->window = SENDING_MAX;
 }
 
+/* A large gallery's measurement takes minutes, and the import waits for as long. */
+static void upload_show_wait(struct upload *u, const char *message)
+{
+	struct folder *folder = u->w->folder;
+	char text[sizeof(u->progress)];
+
+	text_clean(message, text, sizeof(text));
+	text[strcspn(text, ";")] = '\0';
+	if (!strcmp(text, u->progress))
+		return;
+	strcpy(u->progress, text);
+	pthread_mutex_lock(&folder->lock);
+	folder_clear_progress(folder);
+	fprintf(stderr, "waiting: %s\n", text);
+	pthread_mutex_unlock(&folder->lock);
+}
+
 static int upload_take(void *ctx, const ProtobufCMessage *message)
 {
 	const Biomatch__V1__BulkEnrolResponse *r = WIRE_AS(BulkEnrolResponse, message);
@@ -196,6 +215,10 @@ static int upload_take(void *ctx, const ProtobufCMessage *message)
 	if (!sending || !r->item || a.error)
 		return BM_EPROTO;
 	upload_set_window(u, r->window);
+	if (folder_answer_is(&a, BM_EMEASURING)) {
+		upload_show_wait(u, a.status.message);
+		sending->tries = 0;
+	}
 	if (folder_worth_a_retry(&a) && ++sending->tries < FOLDER_TRIES) {
 		sending->number = 0;
 		u->pauses = true;

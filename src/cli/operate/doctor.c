@@ -360,11 +360,9 @@ static void doctor_sample(struct doctor *d, const char *line)
 	    sscanf(line, "biomatch_sample_too_small{purpose=\"%63[^\"]\",gallery=\"%64[^\"]",
 		   purpose, gallery) < 1)
 		return;
-	doctor_say(d, DOCTOR_WARN, "sample",
-		   "nothing; from 60 people on, their neighbours correct the scores "
-		   "(docs/accuracy.md)",
-		   "purpose %s has %s %s%s: the model pack's thresholds apply, and may not hold "
-		   "the target on these people",
+	doctor_say(d, DOCTOR_GOOD, "sample", NULL,
+		   "purpose %s has %s %s%s to correct its scores, so the stricter rule for small "
+		   "galleries applies",
 		   purpose, *gallery ? "too few people in gallery" : "seen too few", gallery,
 		   *gallery ? "" : "people");
 }
@@ -382,12 +380,9 @@ static void doctor_size(struct doctor *d, const char *line)
 					gallery, purpose, limit) != 3)
 		return;
 	doctor_say(d, DOCTOR_WARN, "size",
-		   strcmp(limit, "calibration")
-			   ? "raise the purpose's gallery_size"
-			   : doctor_fix_with(d, POLICY_CALIBRATE,
-					     "biomatch calibrate --gallery=%s; the purpose needs "
-					     "`calibration: gallery`",
-					     gallery),
+		   strcmp(limit, "calibration") ? "raise the purpose's gallery_size"
+						: "raise the purpose's target_fpir; the gallery "
+						  "has too few people to be measured for it",
 		   "gallery %s has %.0f %% of the references that the %s of purpose %s allows",
 		   gallery, 100 * used, limit, purpose);
 }

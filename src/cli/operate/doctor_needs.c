@@ -8,15 +8,13 @@
 #include "cli/certs/cert_record.h"
 #include "doctor.h"
 #include "init_settings.h"
+#include "policy/galleries.h"
 #include "policy/members.h"
 #include "policy/needs.h"
 #include "waiting.h"
 
 /* An estate of this size needs a second machine, even if its policy provides for none. */
 #define DOCTOR_LARGE_ESTATE 50
-/* The default and the limit of calibrate --probes. */
-#define DOCTOR_USUAL_PROBES 3000
-#define DOCTOR_MOST_PROBES  30000
 
 static size_t doctor_count_samples(const struct doctor *d, const char *name, const char *gallery)
 {
@@ -148,92 +146,41 @@ static void doctor_commissioning(struct doctor *d)
 		doctor_say(d, DOCTOR_WARN, "commissioning", fix, "no camera is commissioned yet");
 }
 
-/* Returns the strictest purpose whose searches of the gallery go by its measurement, or NULL. */
-static const struct policy_purpose *doctor_find_searcher(const struct policy *policy,
-							 const char *gallery)
+/* A search of all pairs finds those of a measurement, and those that a small gallery has missed. */
+static void doctor_doubles(struct doctor *d, const char *gallery, double pairs, const char *how)
 {
-	size_t n;
-	const struct policy_purpose *all = policy_purposes(policy, &n), *found = NULL;
+	const char *fix = doctor_fix_with(
+		d, POLICY_DUPLICATES, "%s duplicates %s%s --purpose=%s", d->caller, gallery,
+		policy_duplicate_terms(d->policy, gallery).keep_ms ? " --open-cases" : "",
+		doctor_purpose(d, POLICY_DUPLICATES, gallery));
 
-	for (const struct policy_purpose *p = all; p < all + n; p++) {
-		if (!p->rehearsal && p->target_fpir > 0 && policy_goes_by_gallery(p) &&
-		    policy_has_gallery(p, gallery) &&
-		    (!found || p->target_fpir < found->target_fpir))
-			found = p;
-	}
-	return found;
-}
-
-/* A rate of p needs 3/p people, and twice as many to hold until the gallery doubles. */
-static const char *doctor_fix_measure(struct doctor *d, const char *gallery, double fpir,
-				      const char *remark)
-{
-	const double people = fmin(ceil(6 / fpir), DOCTOR_MOST_PROBES);
-	char probes[32] = "";
-
-	if (people > DOCTOR_USUAL_PROBES)
-		snprintf(probes, sizeof(probes), " --probes=%.0f", people);
-	return doctor_fix_with(d, POLICY_CALIBRATE, "%s calibrate --gallery=%s%s --purpose=%s%s",
-			       d->caller, gallery, probes,
-			       doctor_purpose(d, POLICY_CALIBRATE, gallery), remark);
-}
-
-static double doctor_used(const struct doctor *d, const char *name, const char *gallery,
-			  const char *limit)
-{
-	return reading_sum(&d->metrics, name,
-			   (const char *[]){"gallery", gallery, "limit", limit, NULL});
-}
-
-/* The pack's calibration covers a small gallery, which may have too few people to measure. */
-static void doctor_measurement(struct doctor *d, const char *gallery, bool is_empty)
-{
-	static const char kept[] = "biomatch_gallery_calibration_used_ratio";
-	const struct policy_purpose *searcher = doctor_find_searcher(d->policy, gallery);
-	const bool is_measured = doctor_count_samples(d, kept, gallery);
-	const char *remark = is_empty ? "  # after its import" : "", *fix;
-
-	if (!searcher)
-		return;
-	if (is_measured)
-		remark = "  # if it has too few people for that, raise target_fpir";
-	fix = doctor_fix_measure(d, gallery, searcher->target_fpir, remark);
-	if (doctor_used(d, "biomatch_gallery_size_used_ratio", gallery, "calibration") > 1 ||
-	    doctor_used(d, kept, gallery, "age") > 1 ||
-	    doctor_used(d, kept, gallery, "model") > 0 ||
-	    doctor_used(d, kept, gallery, "references") > 1)
-		doctor_say(d, DOCTOR_LACKS, "measurement", fix,
-			   "gallery %s %s, so searches of it are refused", gallery,
-			   is_measured ? "is beyond its measurement" : "is not measured");
-	else if (doctor_count_samples(d, "biomatch_gallery_calibration_overdue", gallery))
-		doctor_say(
-			d, DOCTOR_WARN, "measurement", fix,
-			"the daemon has not renewed the measurement of gallery %s; searches of it "
-			"are refused once that ends",
-			gallery);
-	else if (is_empty && !is_measured)
-		doctor_say(d, DOCTOR_WARN, "measurement", fix,
-			   "gallery %s is empty and not measured; purpose %s searches it", gallery,
-			   searcher->name);
-	else
-		doctor_say(d, DOCTOR_GOOD, "measurement", NULL, "gallery %s is %s", gallery,
-			   is_measured ? "measured"
-				       : "not measured, but still small enough for the pack's "
-					 "calibration");
+	doctor_say(d, DOCTOR_WARN, "duplicates", fix,
+		   "gallery %s has %.0f pair%s of ids that may be one person, %s", gallery, pairs,
+		   pairs > 1 ? "s" : "", how);
 }
 
 static void doctor_measurements(struct doctor *d)
 {
-	char gallery[READING_LABEL_MAX];
+	char gallery[READING_LABEL_MAX], reason[READING_LABEL_MAX];
 
 	for (size_t i = 0; i < d->metrics.n; i++) {
 		const struct sample *one = &d->metrics.samples[i];
 
-		if (strcmp(one->name, "biomatch_gallery_subjects") != 0)
-			continue;
 		reading_label(one, "gallery", gallery);
-		if (doctor_count_samples(d, "biomatch_gallery_size_used_ratio", gallery))
-			doctor_measurement(d, gallery, one->value < 1);
+		reading_label(one, "reason", reason);
+		if (!strcmp(one->name, "biomatch_gallery_measured_doubles"))
+			doctor_doubles(d, gallery, one->value, "by its last measurement");
+		else if (!strcmp(one->name, "biomatch_gallery_missed_doubles"))
+			doctor_doubles(d, gallery, one->value, "from the time when it was small");
+		else if (!strcmp(one->name, "biomatch_gallery_calibration_overdue"))
+			doctor_say(
+				d, DOCTOR_WARN, "measurement",
+				doctor_fix_with(d, POLICY_CALIBRATE,
+						"%s calibrate --gallery=%s --purpose=%s --dry-run",
+						d->caller, gallery,
+						doctor_purpose(d, POLICY_CALIBRATE, gallery)),
+				"the daemon has not renewed the measurement of gallery %s: %s",
+				gallery, reason);
 	}
 }
 

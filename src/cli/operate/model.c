@@ -168,7 +168,8 @@ static void model_print_galleries(const Biomatch__V1__StagedModel *staged)
 			  model_name_both(g->verified_by, g->n_verified_by, verified),
 			  model_name_both(g->searched_by, g->n_searched_by, searched), NULL);
 		if (*g->unsupported_purpose)
-			print_fact("to measure", "for purpose %s: biomatch calibrate --gallery %s",
+			print_fact("to measure",
+				   "for purpose %s, the daemon has yet to measure gallery %s",
 				   g->unsupported_purpose, g->name);
 	}
 	putchar('\n');

@@ -7,6 +7,7 @@
 #include "cli/command.h"
 #include "cli/core/policy_file.h"
 #include "policy/galleries.h"
+#include "policy/policy.h"
 
 #define PAGE_SIZE 500
 
@@ -235,6 +236,11 @@ static void gallery_print(const ProtobufCMessage *reply)
 	else if (r->references_without_image)
 		print_fact("portraits", "%" PRIu64 " %s without one", r->references_without_image,
 			   r->references_without_image == 1 ? "reference is" : "references are");
+	if (r->small_gallery)
+		print_fact("strictness",
+			   "the stricter rule for small galleries applies, until its sample has %d "
+			   "people",
+			   POLICY_SMALL_GALLERY);
 	for (size_t i = 0; i < r->n_surveys; i++)
 		gallery_print_survey(r->surveys[i]);
 	if (!r->calibration)

@@ -9,6 +9,7 @@
 
 #include "cases.h"
 #include "conversion.h"
+#include "near_misses.h"
 #include "opening.h"
 #include "prospect.h"
 #include "queue.h"
@@ -49,7 +50,9 @@ static int cases_open(struct service *service)
 	service->case_queue = queue_new();
 	service->case_waits = waits_new(service);
 	service->conversion = conversion_new();
-	return service->conversion && service->case_queue && service->case_waits
+	service->near_misses = near_misses_new();
+	return service->conversion && service->near_misses && service->case_queue &&
+			       service->case_waits
 		       ? sequel_open(service)
 		       : BM_ENOMEM;
 }
@@ -66,14 +69,22 @@ static void cases_fill_queue(struct service *service)
 static void cases_close(struct service *service)
 {
 	free(service->conversion);
+	near_misses_free(service->near_misses);
 	waits_free(service->case_waits);
 	queue_free(service->case_queue);
 	backlog_free(service->closing);
 }
 
+static void cases_report(struct service *service, struct scrape *out)
+{
+	cases_write_metrics(service, out);
+	near_misses_write_metrics(service, out);
+}
+
 const struct feature cases_feature = {
 	.rpcs = rpcs,
-	.jobs = FEATURE_JOBS(&old_cases_job, &old_captures_job, &closed_cases_job, &conversion_job),
+	.jobs = FEATURE_JOBS(&old_cases_job, &old_captures_job, &closed_cases_job, &conversion_job,
+			     &near_misses_job),
 	.open = cases_open,
 	.listening = cases_fill_queue,
 	.tick = cases_fill_queue,
@@ -83,5 +94,5 @@ const struct feature cases_feature = {
 	.subject_cases = cases_of_subject,
 	.call_enters = prospect_note,
 	.call_ends = sequel_note,
-	.write_metrics = cases_write_metrics,
+	.write_metrics = cases_report,
 };

@@ -27,7 +27,7 @@ static int gate_case_compare(struct service_call *call, struct db_txn *txn,
 			     const Biomatch__V1__Case *message, enum remembered_likeness *out)
 {
 	return remembered_compare(call, txn, REMEMBERED_CASE_PREFIX, message->case_id,
-				  call->request.probes, out);
+				  call->request.probes, REMEMBERED_ADMITS, out);
 }
 
 static bool gate_case_goes_on(const void *ctx, const Biomatch__V1__Case *earlier)

@@ -146,7 +146,7 @@ static int opening_find_attempt(struct service_call *call, struct db_txn *txn,
 		error = case_read_if(call, txn, id, opening_may_join, now, &found);
 		if (found)
 			error = remembered_compare(call, txn, REMEMBERED_CASE_PREFIX, id,
-						   opening->capture, &likeness);
+						   opening->capture, REMEMBERED_ADMITS, &likeness);
 		if (likeness != REMEMBERED_OTHER)
 			*out = found;
 	}

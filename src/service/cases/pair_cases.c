@@ -4,11 +4,14 @@
  * The caller only names the pairs. The service compares each pair again, as strictly as
  * FindDuplicates does, so nobody gets a case about strangers, and a pair may be hours old.
  */
+#include "pair_cases.h"
+
 #include <stdlib.h>
 #include <sys/param.h>
 
 #include "base/clock.h"
 #include "opening.h"
+#include "policy/galleries.h"
 #include "service/core/ids.h"
 #include "service/core/times.h"
 #include "service/enrolment/admission/further.h"
@@ -18,7 +21,6 @@
 #include "service/matching/standing/links.h"
 #include "store/gallery/lookalikes.h"
 
-#define PAIR(name) BIOMATCH__V1__PAIR_STATE__PAIR_STATE_##name
 /* As on a page of FindDuplicates: their scores fit one entry of the audit log. */
 #define PAIR_CASES_MAX 1000
 
@@ -38,24 +40,9 @@ struct pair_cases {
 	char id[CASE_ID_LEN + 1];
 };
 
-/*
- * The terms are those of a duplicate at the gallery's counters, so the caller's purpose cannot make
- * one officer enough. The case holds no picture or template, so the longest `keep` does no harm.
- */
 static int pair_cases_find_terms(struct service_call *call, struct policy_cases *out)
 {
-	size_t n;
-	const struct policy_purpose *purposes = policy_purposes(call->policy->policy, &n);
-
-	*out = (struct policy_cases){0};
-	for (const struct policy_purpose *p = purposes; p < purposes + n; p++) {
-		if (!(p->cases.open & 1u << POLICY_CASE_DUPLICATE) || p->rehearsal ||
-		    !policy_has_gallery(p, call->request.galleries[0]))
-			continue;
-		out->keep_ms = MAX(out->keep_ms, p->cases.keep_ms);
-		out->min_rank = MAX(out->min_rank, p->cases.min_rank);
-		out->second_officer |= p->cases.second_officer & 1u << POLICY_CASE_DUPLICATE;
-	}
+	*out = policy_duplicate_terms(call->policy->policy, call->request.galleries[0]);
 	if (out->keep_ms)
 		return 0;
 	return call_fail(call, call_deny(call, BM_EDENIED), NULL,
@@ -476,6 +463,23 @@ static int open_duplicate_case(struct service_call *call, struct db_txn *txn,
 	outcome->verdict = pair.state == PAIR(OPENED) ? NULL : "REFUSED";
 	outcome->response = &out->base;
 	return pair_cases_record(call, outcome);
+}
+
+int pair_cases_weigh_draft(struct service_call *call, struct gallery_snapshot *snapshot,
+			   const Biomatch__V1__Case *draft, Biomatch__V1__PairState *out)
+{
+	struct pair_cases *all = call->state = call_alloc(call, sizeof(*all));
+	int error;
+
+	if (!all || !(all->pairs = call_alloc(call, sizeof(*all->pairs))))
+		return BM_ENOMEM;
+	call->rpc = &open_duplicate_case_rpc;
+	all->n = 1;
+	all->terms = policy_duplicate_terms(call->policy->policy, draft->gallery);
+	*all->pairs = (struct pair_case){.ids = {draft->subject_id, draft->candidates[0]}};
+	error = pair_cases_weigh_all(call, snapshot);
+	*out = all->pairs->state;
+	return error;
 }
 
 const struct rpc open_duplicate_case_rpc = {

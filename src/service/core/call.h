@@ -15,6 +15,7 @@
 #include "rpc.h"
 #include "state.h"
 #include "store/audit/audit.h"
+#include "timers.h"
 
 /* The caller: fixed when the transport opens the call. */
 struct call_client {
@@ -95,6 +96,8 @@ struct service_call {
 	struct batch_item item;
 	struct writer_job job;
 	struct writer_wait wait; /* for what the caller has seen of another node */
+	struct timer pause;      /* of a write that waits for a measurement */
+	unsigned pauses;
 	struct service *service;
 	const struct rpc *rpc;
 	unsigned stage;     /* route.c's */

@@ -21,6 +21,9 @@
 #define ENDING_MAX_PATH 128
 /* The retry hint when a queue is full, or the shared log cannot be written. */
 #define ENDING_RETRY_MS 1000
+/* A write that waits for a gallery's measurement is tried so often, after such pauses. */
+#define ENDING_PAUSES   100
+#define ENDING_PAUSE_NS (100 * CLOCK_NS_PER_MS)
 
 /* The outcome of a call that has stopped a traveller without a decision. */
 static const char ending_failed[] = "FAILED";
@@ -91,7 +94,7 @@ static void ending_answer_error(struct service_call *call, int code)
 	if (call->error.code != code)
 		call->error = (struct wire_error){.code = code};
 	ending_explain(call, code);
-	if (code == BM_EBUSY || (code == BM_ELOG && !call->stays_local))
+	if (code == BM_EBUSY || code == BM_EMEASURING || (code == BM_ELOG && !call->stays_local))
 		call->error.retry_ms = ENDING_RETRY_MS;
 	wire_error_message(&call->error, message);
 	if (wire_pack_error(&call->error, &details, &len))
@@ -455,11 +458,29 @@ static void ending_go_on(struct service_call *call)
 		call_end(call, error);
 }
 
+static void ending_resume(struct timer *timer)
+{
+	call_write((void *)((char *)timer - offsetof(struct service_call, pause)));
+}
+
+/* Tries a write again later. Returns false once it has waited for as long as it has left. */
+static bool ending_pause(struct service_call *call)
+{
+	const int64_t now_ns = clock_monotonic_ns();
+
+	if (++call->pauses > ENDING_PAUSES ||
+	    call->pauses * ENDING_PAUSE_NS > call->client.deadline_ns - now_ns)
+		return false;
+	call->pause = (struct timer){.due_ns = now_ns + ENDING_PAUSE_NS, .fire = ending_resume};
+	timers_add(call->service->timers, &call->pause);
+	return true;
+}
+
 static void ending_done(struct writer_job *job, int error)
 {
 	struct service_call *call = ending_call(job);
 
-	if (ending_forgo(call, error))
+	if (ending_forgo(call, error) || (error == BM_EMEASURING && ending_pause(call)))
 		return;
 	call->times.commit_ns = clock_monotonic_ns() - call->times.submitted_ns;
 	if (!error) {

@@ -70,6 +70,7 @@ struct service {
 	struct case_queue *case_queue;
 	struct case_waits *case_waits;
 	struct conversion *conversion;
+	struct near_misses *near_misses;
 	struct backlog *closing, *renewals, *camera_findings;
 	struct liveness_scores *liveness_scores;
 	struct face_counts *face_counts;
@@ -94,11 +95,10 @@ struct service {
 	struct upright *upright;
 	struct camera_faults *stale_endpoints, *unjudged_cameras, *faulty_cameras;
 	struct travellers *travellers;
-	struct staging *staging;            /* NULL where there is no second model */
-	struct remeasure *remeasure;        /* only its job uses it */
-	_Atomic int64_t calibration_due_ns; /* when the log may say again that one ends */
-	_Atomic int64_t yielded_ns;         /* when the daemon last lost the lead; 0 for never */
-	struct audit_receipt checkpoint;    /* that the step under way has made */
+	struct staging *staging;         /* NULL where there is no second model */
+	struct remeasure *remeasure;     /* only its job uses it */
+	_Atomic int64_t yielded_ns;      /* when the daemon last lost the lead; 0 for never */
+	struct audit_receipt checkpoint; /* that the step under way has made */
 	unsigned expired; /* encounters that the step under way has erased; the writer's thread */
 };
 

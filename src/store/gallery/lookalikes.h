@@ -12,6 +12,8 @@
 
 #define LOOKALIKES_PREFIX "look-alikes/"
 #define LINKED_IDS_PREFIX "linked-ids/"
+/* Two subjects whom only the rule for small galleries has kept from being found as duplicates. */
+#define NEAR_MISS_PREFIX "near-miss/"
 /* Of one subject. */
 #define LOOKALIKES_MAX 64
 

@@ -49,10 +49,6 @@ const struct ends_kind ends_kinds[ENDS_KINDS] = {
 		 "that state's passports get REVOCATION_UNKNOWN or REVOCATION_UNCHECKED",
 		 "biomatch csca import FILE... --out=DIR  # with the state's latest list",
 		 ENDS_NOTICE_DAYS, 0.35, false},
-	/* The gallery's name completes the command. */
-	[ENDS_MEASUREMENT] = {"measurement", "the measurement of gallery",
-			      "its searches and first applicants get TARGET_UNSUPPORTED",
-			      "biomatch calibrate --gallery=", ENDS_NOTICE_DAYS, 0.2, false},
 	[ENDS_ESTATE] =
 		{"estate", "the estate's group", "its endpoints are refused",
 		 "biomatch reload  # after you have changed its `until`, unless it is meant to end",

@@ -359,7 +359,7 @@ BiomatchTokenFails:
   reasons: [TOKEN_UNAVAILABLE]
 
 BiomatchEndsSoon:
-  summary: A certificate, a list, a measurement or a group of the estate ends soon, and needs a person.
+  summary: A certificate, a list or a group of the estate ends soon, and needs a person.
   severity: warning
   what: biomatch_ends_due
   by: [what]
@@ -578,19 +578,11 @@ BiomatchLivenessNotJudged:
   nodes: max
 
 BiomatchCalibrationNotRenewed:
-  summary: The daemon has not renewed a gallery's calibration. Run biomatch calibrate --gallery before it ends.
+  summary: The daemon has not renewed a gallery's calibration, or has found it markedly changed.
   severity: warning
   what: biomatch_gallery_calibration_overdue
   by: [gallery, reason]
   test: above 0
-  nodes: max
-
-BiomatchCalibrationEnds:
-  summary: "Searches of a gallery will be refused, or already are: its calibration ends."
-  severity: warning
-  what: biomatch_gallery_calibration_used_ratio
-  by: [gallery, limit]
-  test: above 0.9
   nodes: max
 
 BiomatchGalleryOutgrows:

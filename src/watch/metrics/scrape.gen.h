@@ -3,7 +3,7 @@
 #ifndef WATCH_METRICS_SCRAPE_GEN_H
 #define WATCH_METRICS_SCRAPE_GEN_H
 
-#define SCRAPE_FAMILIES 131
+#define SCRAPE_FAMILIES 132
 
 static inline void metric_build_info(struct scrape *out, const char *version, const char *kernel, const char *model, const char *calibration, double value) { scrape_add(out, 0, (const char *[]){version, kernel, model, calibration}, value); }
 static inline void metric_process_start_time_seconds(struct scrape *out, double value) { scrape_add(out, 1, NULL, value); }
@@ -110,31 +110,32 @@ static inline void metric_csca_end_seconds(struct scrape *out, const char *count
 static inline void metric_csca_list_end_seconds(struct scrape *out, const char *country, double value) { scrape_add(out, 102, (const char *[]){country}, value); }
 static inline void metric_csca_first_end_seconds(struct scrape *out, double value) { scrape_add(out, 103, NULL, value); }
 static inline void metric_gallery_calibration_used_ratio(struct scrape *out, const char *gallery, const char *limit, double value) { scrape_add(out, 104, (const char *[]){gallery, limit}, value); }
-static inline void metric_gallery_calibration_end_seconds(struct scrape *out, const char *gallery, double value) { scrape_add(out, 105, (const char *[]){gallery}, value); }
-static inline void metric_gallery_calibration_overdue(struct scrape *out, const char *gallery, const char *reason, double value) { scrape_add(out, 106, (const char *[]){gallery, reason}, value); }
-static inline void metric_gallery_size_used_ratio(struct scrape *out, const char *gallery, const char *purpose, const char *limit, double value) { scrape_add(out, 107, (const char *[]){gallery, purpose, limit}, value); }
-static inline void metric_sample_people(struct scrape *out, const char *purpose, const char *gallery, double value) { scrape_add(out, 108, (const char *[]){purpose, gallery}, value); }
-static inline void metric_sample_too_small(struct scrape *out, const char *purpose, const char *gallery, double value) { scrape_add(out, 109, (const char *[]){purpose, gallery}, value); }
-static inline void metric_sample_fmr(struct scrape *out, const char *purpose, const char *gallery, const char *bound, double value) { scrape_add(out, 110, (const char *[]){purpose, gallery, bound}, value); }
-static inline void metric_sample_target_fmr(struct scrape *out, const char *purpose, const char *gallery, double value) { scrape_add(out, 111, (const char *[]){purpose, gallery}, value); }
-static inline void metric_gallery_subjects(struct scrape *out, const char *gallery, double value) { scrape_add(out, 112, (const char *[]){gallery}, value); }
-static inline void metric_gallery_held_subjects(struct scrape *out, const char *gallery, double value) { scrape_add(out, 113, (const char *[]){gallery}, value); }
-static inline void metric_gallery_references(struct scrape *out, const char *gallery, double value) { scrape_add(out, 114, (const char *[]){gallery}, value); }
-static inline void metric_gallery_segments(struct scrape *out, const char *gallery, double value) { scrape_add(out, 115, (const char *[]){gallery}, value); }
-static inline void metric_gallery_tail_rows(struct scrape *out, const char *gallery, double value) { scrape_add(out, 116, (const char *[]){gallery}, value); }
-static inline void metric_galleries(struct scrape *out, double value) { scrape_add(out, 117, NULL, value); }
-static inline void metric_references_to_reencode(struct scrape *out, double value) { scrape_add(out, 118, NULL, value); }
-static inline void metric_templates_to_convert(struct scrape *out, double value) { scrape_add(out, 119, NULL, value); }
-static inline void metric_galleries_to_erase(struct scrape *out, double value) { scrape_add(out, 120, NULL, value); }
-static inline void metric_cases(struct scrape *out, const char *purpose, const char *state, double value) { scrape_add(out, 121, (const char *[]){purpose, state}, value); }
-static inline void metric_cases_time_used_ratio(struct scrape *out, const char *purpose, double value) { scrape_add(out, 122, (const char *[]){purpose}, value); }
-static inline void metric_camera_faulty_frames(struct scrape *out, const char *camera, const char *cause, double value) { scrape_add(out, 123, (const char *[]){camera, cause}, value); }
-static inline void metric_endpoint_stale_captures(struct scrape *out, const char *endpoint, const char *cause, double value) { scrape_add(out, 124, (const char *[]){endpoint, cause}, value); }
-static inline void metric_liveness_networks(struct scrape *out, double value) { scrape_add(out, 125, NULL, value); }
-static inline void metric_liveness_unjudged_captures(struct scrape *out, const char *camera, const char *cause, double value) { scrape_add(out, 126, (const char *[]){camera, cause}, value); }
-static inline void metric_liveness_uncommissioned(struct scrape *out, const char *purpose, const char *cameras, double value) { scrape_add(out, 127, (const char *[]){purpose, cameras}, value); }
-static inline void metric_liveness_drift(struct scrape *out, const char *purpose, const char *cameras, const char *referred, double value) { scrape_add(out, 128, (const char *[]){purpose, cameras, referred}, value); }
-static inline void metric_liveness_dim(struct scrape *out, const char *camera, double value) { scrape_add(out, 129, (const char *[]){camera}, value); }
-static inline void metric_camera_differs(struct scrape *out, const char *camera, const char *measure, double value) { scrape_add(out, 130, (const char *[]){camera, measure}, value); }
+static inline void metric_gallery_measured_doubles(struct scrape *out, const char *gallery, double value) { scrape_add(out, 105, (const char *[]){gallery}, value); }
+static inline void metric_gallery_missed_doubles(struct scrape *out, const char *gallery, double value) { scrape_add(out, 106, (const char *[]){gallery}, value); }
+static inline void metric_gallery_calibration_overdue(struct scrape *out, const char *gallery, const char *reason, double value) { scrape_add(out, 107, (const char *[]){gallery, reason}, value); }
+static inline void metric_gallery_size_used_ratio(struct scrape *out, const char *gallery, const char *purpose, const char *limit, double value) { scrape_add(out, 108, (const char *[]){gallery, purpose, limit}, value); }
+static inline void metric_sample_people(struct scrape *out, const char *purpose, const char *gallery, double value) { scrape_add(out, 109, (const char *[]){purpose, gallery}, value); }
+static inline void metric_sample_too_small(struct scrape *out, const char *purpose, const char *gallery, double value) { scrape_add(out, 110, (const char *[]){purpose, gallery}, value); }
+static inline void metric_sample_fmr(struct scrape *out, const char *purpose, const char *gallery, const char *bound, double value) { scrape_add(out, 111, (const char *[]){purpose, gallery, bound}, value); }
+static inline void metric_sample_target_fmr(struct scrape *out, const char *purpose, const char *gallery, double value) { scrape_add(out, 112, (const char *[]){purpose, gallery}, value); }
+static inline void metric_gallery_subjects(struct scrape *out, const char *gallery, double value) { scrape_add(out, 113, (const char *[]){gallery}, value); }
+static inline void metric_gallery_held_subjects(struct scrape *out, const char *gallery, double value) { scrape_add(out, 114, (const char *[]){gallery}, value); }
+static inline void metric_gallery_references(struct scrape *out, const char *gallery, double value) { scrape_add(out, 115, (const char *[]){gallery}, value); }
+static inline void metric_gallery_segments(struct scrape *out, const char *gallery, double value) { scrape_add(out, 116, (const char *[]){gallery}, value); }
+static inline void metric_gallery_tail_rows(struct scrape *out, const char *gallery, double value) { scrape_add(out, 117, (const char *[]){gallery}, value); }
+static inline void metric_galleries(struct scrape *out, double value) { scrape_add(out, 118, NULL, value); }
+static inline void metric_references_to_reencode(struct scrape *out, double value) { scrape_add(out, 119, NULL, value); }
+static inline void metric_templates_to_convert(struct scrape *out, double value) { scrape_add(out, 120, NULL, value); }
+static inline void metric_galleries_to_erase(struct scrape *out, double value) { scrape_add(out, 121, NULL, value); }
+static inline void metric_cases(struct scrape *out, const char *purpose, const char *state, double value) { scrape_add(out, 122, (const char *[]){purpose, state}, value); }
+static inline void metric_cases_time_used_ratio(struct scrape *out, const char *purpose, double value) { scrape_add(out, 123, (const char *[]){purpose}, value); }
+static inline void metric_camera_faulty_frames(struct scrape *out, const char *camera, const char *cause, double value) { scrape_add(out, 124, (const char *[]){camera, cause}, value); }
+static inline void metric_endpoint_stale_captures(struct scrape *out, const char *endpoint, const char *cause, double value) { scrape_add(out, 125, (const char *[]){endpoint, cause}, value); }
+static inline void metric_liveness_networks(struct scrape *out, double value) { scrape_add(out, 126, NULL, value); }
+static inline void metric_liveness_unjudged_captures(struct scrape *out, const char *camera, const char *cause, double value) { scrape_add(out, 127, (const char *[]){camera, cause}, value); }
+static inline void metric_liveness_uncommissioned(struct scrape *out, const char *purpose, const char *cameras, double value) { scrape_add(out, 128, (const char *[]){purpose, cameras}, value); }
+static inline void metric_liveness_drift(struct scrape *out, const char *purpose, const char *cameras, const char *referred, double value) { scrape_add(out, 129, (const char *[]){purpose, cameras, referred}, value); }
+static inline void metric_liveness_dim(struct scrape *out, const char *camera, double value) { scrape_add(out, 130, (const char *[]){camera}, value); }
+static inline void metric_camera_differs(struct scrape *out, const char *camera, const char *measure, double value) { scrape_add(out, 131, (const char *[]){camera, measure}, value); }
 
 #endif

@@ -357,19 +357,23 @@ biomatch_csca_first_end_seconds:
 biomatch_gallery_calibration_used_ratio:
   kind: gauge
   labels: [gallery, limit]
-  help: How far a gallery's calibration is used up, by each of its limits; above 1 searches are refused.
-biomatch_gallery_calibration_end_seconds:
+  help: How far a gallery's calibration is used up, by each of its limits. The daemon measures it again before 1.
+biomatch_gallery_measured_doubles:
   kind: gauge
   labels: [gallery]
-  help: When a gallery's calibration becomes too old, Unix time. Only galleries that a purpose searches by it are listed.
+  help: Pairs of ids that scored like one person in a gallery's last measurement. Galleries without any are not listed.
+biomatch_gallery_missed_doubles:
+  kind: gauge
+  labels: [gallery]
+  help: Likely duplicates that a gallery let pass while it was small, and for which no case can be opened.
 biomatch_gallery_calibration_overdue:
   kind: gauge
   labels: [gallery, reason]
-  help: 1 while a person has to measure a gallery, because the daemon has not renewed its calibration.
+  help: 1 while the daemon has declined a gallery's new measurement, or is late with it.
 biomatch_gallery_size_used_ratio:
   kind: gauge
   labels: [gallery, purpose, limit]
-  help: A gallery's references over the most that its tightest purpose allows, by gallery_size and by calibration.
+  help: A gallery's references over the most that its tightest purpose allows, by gallery_size, and by a calibration that no measurement can extend.
 biomatch_sample_people:
   kind: gauge
   labels: [purpose, gallery]

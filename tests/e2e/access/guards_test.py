@@ -26,9 +26,9 @@ COLUMNS, GUARDS = SOURCE["columns"], SOURCE["guards"]
 OPERATIONS = sorted({column["operation"] for column in COLUMNS.values()})
 ACTED = "ACTED"  # stands for the answer of a guard that changes what is stored
 OFFICE = {"legal_basis": "test", "classes": ["*"], "galleries": ["*"], "priority": "lane", "target_fmr": 0.0001, "raw_scores": True,
-          "pictures": "files"}
+          "pictures": "files", "neighbours": "off"}
 LANE = {**OFFICE, "operations": OPERATIONS, "target_fpir": 0.1, "gallery_size": 100, "max_candidates": 5, "identify_for": "admission",
-        "neighbours": "off", "decide_within": "10m"}
+        "decide_within": "10m"}
 # Each guard has a purpose of its name, with these options.
 OPTIONS = {
     "liveness": {"pad": "refer", "pad_threshold": 0.999, "pad_room": 1},

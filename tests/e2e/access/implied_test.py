@@ -59,7 +59,7 @@ class Calls(Served):
         self.refused(grpc.StatusCode.PERMISSION_DENIED, "PURPOSE_DENIED", "", self.lane.verify, "ada", second, purpose="", gallery="third")
         log = self.ask_for(self.daemon, "audit", "query").stdout
         self.assertRegex(log, r"Verify +\S+ +gate +MATCH")
-        self.assertEqual(re.findall(r'gallery_size_used_ratio\{.*limit="(\w+)"', self.daemon.page("/metrics")[1]), ["calibration"])
+        self.assertEqual(re.findall(r'gallery_size_used_ratio\{.*limit="(\w+)"', self.daemon.page("/metrics")[1]), [])
 
     def test_commands(self) -> None:
         shutil.copytree(PEOPLE + "/ada", self.path("photos/ada"))

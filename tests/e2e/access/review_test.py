@@ -32,7 +32,7 @@ FOUND = ["not ready: officers decide the cases of purpose registration without s
          "not ready: officers of purpose casework may not see the pictures on file",
          "warning: purpose collection only records liveness: a print or a screen passes",
          "warning: no purpose allows history (to explain a refusal), audit (to read the audit log), report (to see the error rates), "
-         "calibrate (to commission cameras and measure galleries)"]
+         "calibrate (to commission cameras)"]
 SEEING = (BLIND.replace("keep: 30d}}", "keep: 30d, keep_image: portrait}, keep_image: portrait}")
           .replace("operations: [cases],", "operations: [cases], pictures_on_file: true,"))
 MENDED = SEEING.replace(" pad: record,", "").replace("[admin, read,", "[admin, history, audit, report, calibrate, read,")

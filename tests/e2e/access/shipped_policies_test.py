@@ -273,8 +273,8 @@ class Example(Place):
         self.serve()
         make_keys(self)
         importing = next(purpose for purpose in self.having("enrol") if purpose.get("priority") == "bulk")
-        for subject in "abc":
-            self.enrol(importing, "residents", subject, ADA[0], encounter={"encounter_id": subject})
+        for purpose, subject in (importing, "a"), (DRAWING, "b"), (DRAWING, "c"):
+            self.enrol(purpose, "residents", subject, ADA[0], encounter={"encounter_id": subject})
         # The log has to reach back to the second at which the replay begins.
         began = int(time.time()) + 1
         wait_for(lambda: time.time() > began, "the next second")

@@ -380,7 +380,7 @@ class FailOver(Pair):
         before, after = (self.a.lane.verify(subject, picture(NOBODY), purpose="watched").case_id for subject in ("first", "second"))
         awaited(self.a.lane, before, wait_ms=1).result()
         there = Officer(self.b.office, "Wong", 1)
-        wait_for(lambda: there.ask("ListCases", queue=True).waiting == 1, "the standby to have the cases")
+        wait_for(lambda: self.b.daemon.page("/readyz")[0] == 200 and there.ask("ListCases", queue=True).waiting == 1, "the standby to have the cases")
         self.refused(REFUSED, "FOLLOWS_ANOTHER", "", awaited(self.b.lane, after, wait_ms=200).result)
         self.refused(REFUSED, "FOLLOWS_ANOTHER", "", awaited(self.b.lane, "not here yet").result)
         waits = [awaited(self.b.lane, case) for case in (before, after)]

@@ -175,7 +175,7 @@ class PublishedTest(Place):
             for protection in ("the recognisability check", "overprints", "mirror", "remainders"):
                 self.assertRegex(text, "- %s: .* The pack in use has this" % protection)
             self.assertRegex(text, "It can hold these purposes: manifests, administration")
-            self.assertIn("- kiosk-registration needs an FMR of 2.6e-06, and so at least 5500 pictures", text)
+            self.assertIn("- walk-through needs an FMR of 2.0e-06, and so at least 5500 pictures", text)
             self.assertIn("Do not put it in the place", text)
 
     def test_fragile_network_stays_in_float32(self) -> None:

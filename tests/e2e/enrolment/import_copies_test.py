@@ -28,13 +28,13 @@ def policy() -> str:
     """Only the shipped registrar keeps portraits, so the other purposes can import templates."""
     whole = json.loads(doors_policy())
     plain = {"legal_basis": "test", "classes": ["admin"], "galleries": ["*"], "pictures": "files", "poor_pictures": "compare"}
-    search = {"legal_basis": "test", "classes": ["admin"], "operations": ["duplicates"], "target_fpir": TINY_RATE, "gallery_size": 10}
+    search = {"legal_basis": "test", "classes": ["admin"], "operations": ["identify"], "identify_for": "admission", "pictures": "files",
+              "target_fpir": TINY_RATE, "gallery_size": 10}
     whole["purposes"] += [
         plain | {"name": "plain", "operations": ["enrol", "read"]},
         plain | {"name": "blind", "operations": ["enrol"]},
         plain | {"name": "kiosk", "operations": ["enrol"], "pictures": "attended"},
-        search | {"name": "narrow", "galleries": ["small"]},
-        search | {"name": "nation", "galleries": ["measured"], "calibration": "gallery"}]
+        search | {"name": "narrow", "galleries": ["small"]}]
     return json.dumps(whole, indent=1)
 
 
@@ -187,10 +187,9 @@ class Copies(Doorway):
             self.enrol(0, "small", "--flat")
         self.fill(faces)
         for options in ["--dry-run"], []:
-            self.assertRegex(self.enrol(4, "small", "--flat", *options), "(?s)51 references. Purpose narrow can search at most 50 .*--confirm")
+            self.assertRegex(self.enrol(4, "small", "--flat", *options), "(?s)51 references. Purpose narrow can search at most 50, .*--confirm")
         self.assertEqual(len(self.stored("small")), ROOM)
         self.assertRegex(self.enrol(0, "small", "--flat", "--confirm"), "(?s)created +1\n.*too large +purpose narrow")
-        self.assertRegex(self.enrol(0, "measured", "--flat"), "(?s)created +51\n.*biomatch calibrate --gallery=measured")
 
     def check_a_large_import(self) -> None:
         """The rows between the first files and the last have none, so they cost little."""

@@ -64,8 +64,7 @@ class Doors(Followed):
         self.assertRegex(found, r"(?s)decision +MATCH.*E1001")
         self.assertNotRegex(checked, "not ready:|warning:")
         self.assertNotRegex(doctor, r"warn +(galler|policy)")
-        used, = re.findall(r"^biomatch_gallery_size_used_ratio\S+ (.*)", self.page("/metrics"), re.M)
-        self.assertAlmostEqual(float(used), 0.4, 1)
+        self.assertNotRegex(self.page("/metrics"), "(?m)^biomatch_gallery_size_used_ratio")
         self.assertEqual(json.loads(self.page("/status"))["alerts"], [])
 
         self.assertRegex(self.follow("docs/doors.md#if-a-door-refuses-somebody")[-1], "(?i)same")

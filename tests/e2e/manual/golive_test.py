@@ -178,7 +178,7 @@ class Page(unittest.TestCase):
         shown = [pages.shortened(text.replace(" --config=%s" % one.config, "").replace(one.dir, "/etc/biomatchd"), block.group(2) or "")
                  for text, block in zip(printed, found)]
         self.assertEqual(pages.differences(found, shown), [], "".join(printed))
-        self.assertRegex(printed[2], "residents is empty and not measured.*\n.* calibrate --gallery=residents --purpose=calibration")
+        self.assertNotIn("calibrate --gallery", printed[2])
         self.assertIn("0 of 580; the others need more people", one.paste("! " + re.findall("do: (.*liveness accept.*)", printed[2])[0])[0])
         self.open_the_officers_page(one)
         two = self.start_the_standby(one, re.findall("^  (.*)", printed[-2], re.M))

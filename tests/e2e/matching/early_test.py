@@ -22,7 +22,8 @@ PURPOSE = """  - {name: %s, legal_basis: test, classes: [lane], operations: [ver
 """
 EARLY = "frames: until_clear, target_fmr: 0.001"
 FILES = "pictures: files, "
-PURPOSES = {"all": FILES + "target_fmr: 0.001", "early": FILES + EARLY, "loose": FILES + "frames: until_clear, target_fmr: 0.1",
+PURPOSES = {"all": FILES + "target_fmr: 0.001", "early": FILES + EARLY,
+            "loose": FILES + "frames: until_clear, target_fmr: 0.1, neighbours: off",
             "alone": FILES + EARLY + ", one_face: true", "live": FILES + EARLY + ", pad: refer, pad_threshold: 0.5",
             "fresh": EARLY + ", pictures: attended, retry_within: 5m",
             "kiosk": "target_fmr: 0.001, pictures: attended", "counted": EARLY + ", pictures: attended, attempts: {limit: 1, window: 1h}"}

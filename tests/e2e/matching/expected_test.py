@@ -35,9 +35,9 @@ MORE = """  - name: manifests
     expected_only: true
     priority: lane
   - {name: loose, legal_basis: test, classes: [lane], operations: [identify], pictures: files, identify_for: admission, galleries: [people], priority: lane,
-     target_fpir: 0.1, search_fmr: 0.1, gallery_size: 100, max_candidates: 5, raw_scores: true}
+     target_fpir: 0.1, search_fmr: 0.1, gallery_size: 100, max_candidates: 5, raw_scores: true, neighbours: off}
   - {name: strict, legal_basis: test, classes: [lane], operations: [identify], pictures: files, identify_for: admission, galleries: [people], priority: lane,
-     target_fpir: 0.00001, gallery_size: 4, max_candidates: 1}
+     target_fpir: 0.00001, gallery_size: 4, max_candidates: 1, expected_only: true}
   - {name: own, legal_basis: test, classes: [carrier], operations: [expect], galleries: [people], priority: kiosk}
 estate:
   - {site: hall, class: lane, count: 1}

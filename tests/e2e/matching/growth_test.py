@@ -8,7 +8,7 @@ import numpy
 
 import support  # noqa: F401
 from drawn import DIM, Seal, unit
-from harness import BUILD, run, wait_for
+from harness import BUILD, run
 from messages import enrolment
 from served import ENROLMENT, POLICY, Client, Served, read
 
@@ -16,7 +16,7 @@ PURPOSES = """  - {name: import, legal_basis: test, classes: [admin], operations
   - {name: twins, legal_basis: test, classes: [admin], operations: [duplicates, history, report], galleries: [people], target_fpir: 0.05,
      gallery_size: 80, max_candidates: 100, priority: bulk}
 """
-# The pack's calibration supports this rate among a few dozen references.
+# The pack's calibration supports this rate among a few dozen references. It is an investigation, which stops no enrolment.
 STRICT = """  - {name: strict, legal_basis: test, classes: [admin], operations: [identify], pictures: files, identify_for: duplicates,
      galleries: [people], target_fpir: 0.0001,
      gallery_size: 8000000, calibration: gallery, max_candidates: 1, priority: bulk}
@@ -62,26 +62,13 @@ class GrowthTest(Served):
         self.assertGreater(self.daemon.metrics()[USED % ("strict", "calibration")], 0.8)
         said = self.check_config()
         self.assertIn("gallery people has 72 references, and purpose twins is designed for 80", said)
-        self.assertRegex(said, "purpose strict cannot search more than [0-9]+; run `biomatch calibrate --gallery=people`")
+        self.assertRegex(said, "purpose strict cannot search more than [0-9]+; raise its target_fpir")
         config = self.path("doctor.yaml")
         self.write("doctor.yaml", read(self.path("biomatchd.yaml")).decode().replace(
             "ops:\n  listen: 127.0.0.1:0", "ops:\n  listen: 127.0.0.1:%d" % self.daemon.ops_port()))
-        self.assertIn("gallery people has 90 % of the references that the gallery_size of purpose twins allows",
-                      run(BUILD + "/biomatch", "doctor", "--config=" + config).stdout)
-        self.check_measurement(config)
-
-    def check_measurement(self, config):
-        def finding():
-            return next(one for one in json.loads(run(BUILD + "/biomatch", "doctor", "--json", "--config=" + config).stdout) if one["part"] == "measurement")
-
-        lack = finding()
-        self.assertEqual(lack["found"], "gallery people is not measured, so searches of it are refused")
-        done = run("sh", "-c", lack["fix"], env={**os.environ, "PATH": BUILD + ":" + os.environ["PATH"], "BIOMATCH_TARGET": "127.0.0.1:%d" % self.daemon.port})
-        self.assertEqual(done.returncode, 0, done.stderr)
-        self.assertIn("raise target_fpir", finding()["fix"])
-        self.write("policy.yaml", self.policy.replace("target_fpir: 0.0001", "target_fpir: 0.1"))
-        self.assertEqual(self.ask(self.daemon, "reload", "--confirm", "--purpose=office"), 0)
-        wait_for(lambda: finding()["found"] == "gallery people is measured", "the new target")
+        said = run(BUILD + "/biomatch", "doctor", "--config=" + config).stdout
+        self.assertIn("gallery people has 90 % of the references that the gallery_size of purpose twins allows", said)
+        self.assertRegex(said, "the calibration of purpose strict allows\n.*raise the purpose's target_fpir")
 
     def test_duplicates_go_on(self):
         # 60 names of one face are 1,770 pairs, and so two pages.

@@ -64,7 +64,7 @@ class Kiosk(Lanes):
 
     def morph(self, purpose="kiosk"):
         """Ann brings a morph with Bea."""
-        return self.compare(self.shot(self.ann), self.shot(self.ann + self.bea, 0.95), purpose)
+        return self.compare(self.shot(self.ann, 0.97), self.shot(self.ann + self.bea, 0.97), purpose)
 
     def case(self, case_id):
         return self.office.call(CASES + "GetCase", cases.GetCaseRequest(purpose="desk", case_id=case_id), cases.GetCaseResponse)

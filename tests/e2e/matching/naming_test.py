@@ -122,7 +122,7 @@ class RulesTest(Naming):
         self.lane.enrol("ada", picture(self.ada[1]), "second")
         found = self.lane.call(MATCHING + "Identify", matching.IdentifyRequest(
             purpose="floor", galleries=["people"], probe=picture(self.ada[0]), filter={"subject_ids": ["ada"]}), matching.IdentifyResponse)
-        self.assertEqual(found.candidates[0].raw.threshold, self.lane.verify("ada", picture(self.ada[0])).raw.threshold)
+        self.assertEqual(found.candidates[0].raw.threshold, self.lane.verify("ada", picture(self.ada[0]), purpose="watched").raw.threshold)
 
     def test_somebody_outside_the_list_fits_better(self):
         self.enrol_like("sister", self.ada[0], 0.37)

@@ -125,7 +125,7 @@ class Register(Lanes):
     def doctor(self):
         self.write("seen.yaml", self.configuration().replace("ops:\n  listen: 127.0.0.1:0", "ops:\n  listen: 127.0.0.1:%d" % self.daemon.ops_port()))
         found = json.loads(run(BUILD + "/biomatch", "doctor", "--config=" + self.path("seen.yaml"), "--json").stdout)
-        return sorted(part["found"].split(":")[0] for part in found if part["part"] == "sample")
+        return sorted(part["found"].split(" to correct")[0] for part in found if part["part"] == "sample")
 
 
 class DecisionsTest(Register):
@@ -355,10 +355,11 @@ class SeenTest(Register):
         def present(data):
             return self.lane.call(MATCHING + "VerifyDocument", matching.VerifyDocumentRequest(
                 purpose="border", probe=picture(data), dg2=chip, sod=sod), matching.VerifyDocumentResponse).face
-        self.assertEqual(present(other).decision, MATCH)
-        self.show("border", Crowd(0.3, middle=faces[holder] + faces[other]).people(100), 101)
         answer = present(other)
-        self.assertEqual((answer.decision, answer.basis.sample_id[:12]), (NO_MATCH, "seen:border~"))
+        self.assertEqual((answer.decision, answer.basis.small_gallery), (NO_MATCH, True))
+        self.show("border", Crowd(0.3, middle=faces[holder] + faces[other]).people(299), 300)
+        answer = present(other)
+        self.assertEqual((answer.decision, answer.basis.sample_id[:12], answer.basis.small_gallery), (NO_MATCH, "seen:border~", False))
         self.assertEqual(present(holder).decision, MATCH)
 
 

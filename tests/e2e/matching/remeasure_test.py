@@ -29,7 +29,6 @@ PURPOSES = """  - {name: desk, legal_basis: test, classes: [admin], operations: 
   - {name: other, legal_basis: test, classes: [admin], operations: [identify], pictures: files, identify_for: duplicates, galleries: [staff], target_fpir: 0.35,
      gallery_size: 8000000, calibration: gallery, max_candidates: 1, priority: bulk}
 """
-END = 'biomatch_gallery_calibration_end_seconds{gallery="%s"}'
 USED = 'biomatch_gallery_calibration_used_ratio{gallery="people",limit="references"}'
 RENEWED = ["renewed"]
 
@@ -116,7 +115,8 @@ class Measured(Place):
     def state(self, site: Site, gallery: str = "people") -> tuple[int, list[str]]:
         """Returns the day of the measurement in force, and why a person is needed."""
         reasons = re.findall('calibration_overdue{gallery="%s",reason="(.*)"} 1' % gallery, site.daemon.page("/metrics")[1])
-        return round((site.daemon.metrics()[END % gallery] - self.now()) / DAY) - 366, reasons
+        until = site.desk.does("Admin.GetGallery", purpose="office", name=gallery).calibration.valid_until
+        return round((until.seconds - self.now()) / DAY) - 366, reasons
 
     def entries(self, site: Site) -> list[Any]:
         page = site.desk.does("Admin.QueryAudit", purpose="office", operations=["calibration"])
@@ -132,7 +132,7 @@ class Measured(Place):
     def doctor(self, site: Site) -> Any:
         site.write("doctor.yaml", read(site.path("biomatchd.yaml")).decode().replace("127.0.0.1:0", "127.0.0.1:%d" % site.daemon.ops_port()))
         said = run(BUILD + "/biomatch", "doctor", "--json", "--config=" + site.path("doctor.yaml")).stdout
-        return next(one for one in json.loads(said) if one["part"] == "measurement" and "people" in one["found"])
+        return next((one for one in json.loads(said) if one["part"] == "measurement"), None)
 
 
 class Remeasure(Measured):
@@ -146,8 +146,7 @@ class Remeasure(Measured):
         site.desk.does("Admin.RotateGallery", purpose="office", name="people")
         self.go(306, site)
         self.assertEqual((self.state(site), self.alerts(site)), ((306, []), []))
-        self.assertEqual(self.doctor(site)["found"], "gallery people is measured")
-        self.assertNotIn(END % "unused", site.daemon.metrics())
+        self.assertEqual((self.doctor(site), self.state(site, "unused")), (None, (0, [])))
         entry, = self.entries(site)
         self.assertEqual((entry.reasons, entry.listed, entry.target_rate, round(entry.threshold, 3)), (RENEWED, 64, 0.35, 0.5))
         self.go(600, site)
@@ -179,7 +178,7 @@ class Remeasure(Measured):
         self.go(1241, site)
         self.assertEqual((self.state(site), self.threshold(site)), ((1241, []), 0.55))
 
-    def test_growth_explains_a_move_and_a_few_people_do_not_suffice(self) -> None:
+    def test_growth_explains_a_move_and_a_few_people_need_nobody(self) -> None:
         site = self.begin()
         for numbers, cosine in (range(32, 45), 0.535), (range(45, 63), 0.55):
             self.pairs(site, numbers, cosine)
@@ -190,7 +189,21 @@ class Remeasure(Measured):
             for name in "ab":
                 site.desk.does("Enrolment.DeleteSubject", subject_id=name + str(n))
         self.go(307, site)
-        self.assertEqual((self.state(site), self.threshold(site)), ((0, ["too_few_people"]), 0.55))
+        self.assertEqual((self.state(site), self.threshold(site)), ((307, []), 0.5))
+
+    def test_a_declined_measurement_applies_once_the_former_has_ended(self) -> None:
+        site = self.begin()
+        self.pairs(site, range(10), 0.6)
+        self.go(306, site)
+        self.assertEqual((self.state(site), self.threshold(site)), ((0, ["stricter"]), 0.5))
+        self.go(367, site)
+        self.assertEqual((self.state(site), self.threshold(site)), ((0, ["stricter"]), 0.6))
+        self.pairs(site, range(32), 0.4)
+        self.go(375, site)
+        self.assertEqual((self.state(site), self.threshold(site)), ((0, ["laxer"]), 0.5))
+        self.pairs(site, range(70), 0.65)
+        site.daemon.wait_until_idle("measure")
+        self.assertEqual((self.state(site), self.threshold(site)), ((0, ["stricter"]), 0.65))
 
     def test_a_failure_is_reported_in_time_and_stops_no_other_gallery(self) -> None:
         site = self.begin()

@@ -51,7 +51,7 @@ class SmallOffice(Doorway):
         return self.cli(0, "cases", "list", purpose="casework").count("\tOPEN\t")
 
     def check_the_floor(self) -> None:
-        """With either pack, 0.47 is above the threshold of a badge, and below that of the floor."""
+        """With either pack, 0.47 is above the threshold of a watch list, and below that of the floor."""
         colleague, = self.crowd.people(1)
         self.prepare("Enrol", subject_id="colleague", reference=self.seal.probe(colleague))
         door, alike = self.new_door(), self.seal.probe(self.crowd.like(colleague, 0.47))
@@ -59,7 +59,7 @@ class SmallOffice(Doorway):
         self.assertEqual(word(send(door, "Identify", purpose="templates", probe=alike, filter={"subject_ids": ["colleague"]})), "NO_MATCH")
         self.assertEqual(word(identify(door, self.seal.probe(self.crowd.like(colleague, 0.56)))), "MATCH")
         badge = send(door, "Verify", purpose="templates", subject_id="colleague", probe=alike)
-        self.assertEqual((word(badge), badge.basis.target_rate), ("MATCH", 0.0001))
+        self.assertEqual((word(badge), badge.basis.target_rate), ("NO_MATCH", 0.0001))
         for purpose in "unfloored", "applicants":
             self.assertEqual(word(send(self.office, "Identify", purpose=purpose, probe=alike)), "MATCH")
 

@@ -173,8 +173,7 @@ CASES = (
     Case("The client CA has ended, and with it all that it signed", lambda m: m.go(3650 * DAY),
          "TLS", ("CERTIFICATE_EXPIRED", "BiomatchCertificateExpired (certificate client_ca)", "BiomatchCertificateExpired (certificate server)"),
          "the next CA in `server.client_ca`, and `biomatch renew --signer` for all that the former one signed", Machine.replace_ca),
-    Case("The calibration of a gallery ends within five weeks", Machine.age_calibration,
-         "", ("BiomatchCalibrationEnds (gallery people, limit age)",), "`biomatch calibrate --gallery`", Machine.measure),
+    Case("The calibration of a gallery is eleven months old", Machine.age_calibration, "", (), "nothing to do", lambda m: None),
 )
 
 

@@ -12,7 +12,7 @@ KIOSK = """  - {name: %s, legal_basis: test, classes: [lane], priority: kiosk, o
 """
 
 
-def blend(client, *photographs):
+def blend(client, *photographs, share=0.6):
     """A plain morph: a mix of two photographs whose eyes are brought to the same place."""
     def upright(data):
         found = client.call(ANALYSIS + "Analyse", analysis.AnalyseRequest(purpose="gate", image=common.Image(data=data)), analysis.AnalyseResponse)
@@ -20,4 +20,4 @@ def blend(client, *photographs):
         step = (right - left) / 70
         corner = left - step * complex(125, 170)
         return opened(data).transform((320, 400), Image.AFFINE, (step.real, -step.imag, corner.real, step.imag, step.real, corner.imag), Image.BICUBIC)
-    return saved(Image.blend(*map(upright, photographs), 0.6))
+    return saved(Image.blend(*map(upright, photographs), share))

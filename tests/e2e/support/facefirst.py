@@ -11,7 +11,8 @@ from messages import admin, audit, common, lanes
 from served import ADMIN, Served, picture, read
 
 LANES = "/biomatch.v1.LaneService/"
-LOOSE = "  - {name: %s, legal_basis: test, classes: [lane], operations: [verify], pictures: files, galleries: [people], priority: lane, target_fmr: 0.1, %s}\n"
+LOOSE = ("  - {name: %s, legal_basis: test, classes: [lane], operations: [verify], pictures: files, galleries: [people], priority: lane, "
+         "target_fmr: 0.1, neighbours: off, %s}\n")
 MONTHLY = "  - {name: monthly, legal_basis: test, classes: [admin], operations: [report], priority: bulk}\n"
 MATCH, NO_MATCH, REFER = common.DECISION_MATCH, common.DECISION_NO_MATCH, common.DECISION_REFER
 

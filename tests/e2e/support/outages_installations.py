@@ -119,8 +119,7 @@ class Installation:
         admin.channel.close()
         self.first.sh("""biomatch policy close register-import
                          biomatch policy close drawn-import
-                         biomatch reload --purpose=administration
-                         biomatch calibrate --gallery=residents --purpose=calibration""")
+                         biomatch reload --purpose=administration""")
 
     def catch_up(self) -> None:
         """Waits for the work that the daemons would have done during a leap."""

@@ -164,7 +164,10 @@ async function anotherFace() {
   await chan.click('#tab-people');
 }
 
+const withoutBindingCheck = () => want('change_policy', ['duplicate_check: new_subjects', ''], ['open: [duplicate, ', 'open: [']);
+
 async function duplicateAndErased() {
+  await withoutBindingCheck();
   await add('E1003', 'fay.jpg');
   await hasRecord('E1003', 1);
   await add('E1004', 'fay-again.jpg');
@@ -231,10 +234,11 @@ async function oddIds() {
 }
 
 async function duplicateCase() {
+  await withoutBindingCheck();
   await add('E1006', 'gwen.jpg');
   await overrule();
   await hasRecord('E1006', 1);
-  await want('change_policy', ['open: [faces_differ]', 'open: [faces_differ, duplicate]']);
+  await want('change_policy');
   await add('E1007', 'gwen.jpg');
   await says(chan, 'notice', t('The verdict in case {0} stores it or drops it. Do not send it again.'));
   await click('Show the case', '#notice');

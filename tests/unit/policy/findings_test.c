@@ -228,7 +228,7 @@ static void test_operations_that_nobody_has_are_named(void **state)
 		{PURPOSE("staff", "admin, audit", "") GATE("pictures: unattended, renewals: true"),
 		 "allows history (to explain a refusal), report (to see the error rates), "
 		 "calibrate "
-		 "(to commission cameras and measure galleries), list ("},
+		 "(to commission cameras), list ("},
 		{PURPOSE("staff", "admin, audit", "") GATE("pictures: unattended, rehearsal: true"),
 		 NULL},
 		{PURPOSE("staff", "admin, audit, delete", "") CLERK("target_fpir: 0.01")

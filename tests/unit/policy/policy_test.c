@@ -518,7 +518,7 @@ static const struct {
 	 GATE_WITH(BASICS "    max_frames: 5\n    operations: [identify]\n"
 			  "    target_fpir: 0.01\n    galleries: [x]\n    gallery_size: 50\n"
 			  "    max_candidates: 5\n" FINDS)},
-	{10, "over 1000 references with max_frames 1 needs a false match rate of 1.01e-05",
+	{10, "over 300 references with max_frames 1 needs a false match rate of 3.35e-05",
 	 GATE_WITH(BASICS "    operations: [identify]\n    galleries: [x]\n"
 			  "    target_fpir: 0.01\n    gallery_size: 1000\n"
 			  "    max_candidates: 5\n" FINDS)},

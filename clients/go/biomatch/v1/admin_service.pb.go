@@ -948,6 +948,8 @@ type GetGalleryResponse struct {
 	ReferencesWithoutImage uint64 `protobuf:"varint,4,opt,name=references_without_image,json=referencesWithoutImage,proto3" json:"references_without_image,omitempty"`
 	// True if they could not be counted within two seconds. The number is then 0.
 	ImagesUncounted bool `protobuf:"varint,5,opt,name=images_uncounted,json=imagesUncounted,proto3" json:"images_uncounted,omitempty"`
+	// True while the stricter rule for small galleries applies; see MatchBasis.small_gallery.
+	SmallGallery bool `protobuf:"varint,6,opt,name=small_gallery,json=smallGallery,proto3" json:"small_gallery,omitempty"`
 	// The entry that this call left in the audit log.
 	Receipt       *Receipt `protobuf:"bytes,15,opt,name=receipt,proto3" json:"receipt,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1015,6 +1017,13 @@ func (x *GetGalleryResponse) GetReferencesWithoutImage() uint64 {
 func (x *GetGalleryResponse) GetImagesUncounted() bool {
 	if x != nil {
 		return x.ImagesUncounted
+	}
+	return false
+}
+
+func (x *GetGalleryResponse) GetSmallGallery() bool {
+	if x != nil {
+		return x.SmallGallery
 	}
 	return false
 }
@@ -6392,7 +6401,7 @@ type GalleryCalibration struct {
 	CalibrationId string `protobuf:"bytes,1,opt,name=calibration_id,json=calibrationId,proto3" json:"calibration_id,omitempty"`
 	// References that the gallery may grow to.
 	MaxReferences uint64 `protobuf:"varint,2,opt,name=max_references,json=maxReferences,proto3" json:"max_references,omitempty"`
-	// When it ends.
+	// By when the daemon will have measured the gallery again.
 	ValidUntil *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=valid_until,json=validUntil,proto3" json:"valid_until,omitempty"`
 	// The smallest target that it supports for as many references as were measured.
 	LeastFpir     float64 `protobuf:"fixed64,4,opt,name=least_fpir,json=leastFpir,proto3" json:"least_fpir,omitempty"`
@@ -7497,13 +7506,14 @@ const file_biomatch_v1_admin_service_proto_rawDesc = "" +
 	"\areceipt\x18\x0f \x01(\v2\x14.biomatch.v1.ReceiptR\areceipt\"A\n" +
 	"\x11GetGalleryRequest\x12\x18\n" +
 	"\apurpose\x18\x01 \x01(\tR\apurpose\x12\x12\n" +
-	"\x04name\x18\x02 \x01(\tR\x04name\"\xd3\x02\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\"\xf8\x02\n" +
 	"\x12GetGalleryResponse\x12.\n" +
 	"\agallery\x18\x01 \x01(\v2\x14.biomatch.v1.GalleryR\agallery\x12A\n" +
 	"\vcalibration\x18\x02 \x01(\v2\x1f.biomatch.v1.GalleryCalibrationR\vcalibration\x125\n" +
 	"\asurveys\x18\x03 \x03(\v2\x1b.biomatch.v1.StrangerSurveyR\asurveys\x128\n" +
 	"\x18references_without_image\x18\x04 \x01(\x04R\x16referencesWithoutImage\x12)\n" +
-	"\x10images_uncounted\x18\x05 \x01(\bR\x0fimagesUncounted\x12.\n" +
+	"\x10images_uncounted\x18\x05 \x01(\bR\x0fimagesUncounted\x12#\n" +
+	"\rsmall_gallery\x18\x06 \x01(\bR\fsmallGallery\x12.\n" +
 	"\areceipt\x18\x0f \x01(\v2\x14.biomatch.v1.ReceiptR\areceipt\"\xda\x01\n" +
 	"\x0eStrangerSurvey\x12%\n" +
 	"\x0eendpoint_class\x18\x01 \x01(\tR\rendpointClass\x12\x16\n" +

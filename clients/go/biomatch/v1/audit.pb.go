@@ -468,8 +468,9 @@ type AuditEntry struct {
 	// "hold" and "release" for a legal hold that a replay has placed or ended (the inputs are the hashes of its matter
 	// and of the lost entry),
 	// "protection" for a change of a protecting record (reasons has its kind, and "set" or "ended"), "damaged" for a signed
-	// substitute of a damaged entry, "calibration" for a gallery that the daemon has measured again (reasons has
-	// "renewed", or "declined" and why), "retirement" at the end of a retired node's log, or "policy" for a
+	// substitute of a damaged entry, "calibration" for a gallery that the daemon has measured (reasons has
+	// "renewed", or "declined" and why), "near_miss" for a case about two ids that a small gallery had let pass,
+	// "retirement" at the end of a retired node's log, or "policy" for a
 	// version of the policy that came into force, which policy_version names.
 	Operation string `protobuf:"bytes,6,opt,name=operation,proto3" json:"operation,omitempty"`
 	// The version of the policy that allowed or denied it.

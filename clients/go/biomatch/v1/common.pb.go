@@ -2067,7 +2067,9 @@ type MatchBasis struct {
 	ReferRate float64 `protobuf:"fixed64,6,opt,name=refer_rate,json=referRate,proto3" json:"refer_rate,omitempty"`
 	// The sample of people whose neighbours corrected the scores, as "gallery~1a2b3c4d" or
 	// "seen:purpose~1a2b3c4d". Several are separated by spaces. Empty if none did.
-	SampleId      string `protobuf:"bytes,7,opt,name=sample_id,json=sampleId,proto3" json:"sample_id,omitempty"`
+	SampleId string `protobuf:"bytes,7,opt,name=sample_id,json=sampleId,proto3" json:"sample_id,omitempty"`
+	// True if the stricter rule for small galleries applied, because no sample had 300 people.
+	SmallGallery  bool `protobuf:"varint,8,opt,name=small_gallery,json=smallGallery,proto3" json:"small_gallery,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2149,6 +2151,13 @@ func (x *MatchBasis) GetSampleId() string {
 		return x.SampleId
 	}
 	return ""
+}
+
+func (x *MatchBasis) GetSmallGallery() bool {
+	if x != nil {
+		return x.SmallGallery
+	}
+	return false
 }
 
 // A comparison score, only for purposes with the right to see it.
@@ -2723,7 +2732,7 @@ const file_biomatch_v1_common_proto_rawDesc = "" +
 	"\bliveness\x18\x04 \x01(\v2\x15.biomatch.v1.LivenessR\bliveness\x120\n" +
 	"\x06frames\x18\x05 \x03(\v2\x18.biomatch.v1.FrameReportR\x06frames\x121\n" +
 	"\x06checks\x18\x06 \x03(\v2\x19.biomatch.v1.QualityCheckR\x06checks\x12\x16\n" +
-	"\x06turned\x18\a \x01(\rR\x06turned\"\xde\x01\n" +
+	"\x06turned\x18\a \x01(\rR\x06turned\"\x83\x02\n" +
 	"\n" +
 	"MatchBasis\x12\x14\n" +
 	"\x05model\x18\x01 \x01(\tR\x05model\x12%\n" +
@@ -2734,7 +2743,8 @@ const file_biomatch_v1_common_proto_rawDesc = "" +
 	"\battempts\x18\x05 \x01(\rR\battempts\x12\x1d\n" +
 	"\n" +
 	"refer_rate\x18\x06 \x01(\x01R\treferRate\x12\x1b\n" +
-	"\tsample_id\x18\a \x01(\tR\bsampleId\"n\n" +
+	"\tsample_id\x18\a \x01(\tR\bsampleId\x12#\n" +
+	"\rsmall_gallery\x18\b \x01(\bR\fsmallGallery\"n\n" +
 	"\bRawScore\x12\x14\n" +
 	"\x05score\x18\x01 \x01(\x02R\x05score\x12\x1c\n" +
 	"\tthreshold\x18\x02 \x01(\x02R\tthreshold\x12\x10\n" +

@@ -338,6 +338,7 @@ class GetGalleryResponse(_protobuf.Message):
     SURVEYS_FIELD_NUMBER: _t.ClassVar[int]
     REFERENCES_WITHOUT_IMAGE_FIELD_NUMBER: _t.ClassVar[int]
     IMAGES_UNCOUNTED_FIELD_NUMBER: _t.ClassVar[int]
+    SMALL_GALLERY_FIELD_NUMBER: _t.ClassVar[int]
     RECEIPT_FIELD_NUMBER: _t.ClassVar[int]
     @property
     def gallery(self) -> Gallery:
@@ -352,6 +353,8 @@ class GetGalleryResponse(_protobuf.Message):
     """The references of which no picture is kept."""
     images_uncounted: bool
     """True if they could not be counted within two seconds. The number is then 0."""
+    small_gallery: bool
+    """True while the stricter rule for small galleries applies; see MatchBasis.small_gallery."""
     @property
     def receipt(self) -> _common.Receipt:
         """The entry that this call left in the audit log."""
@@ -363,10 +366,11 @@ class GetGalleryResponse(_protobuf.Message):
         surveys: _t.Iterable[StrangerSurvey | _types.StrangerSurveyDict] | None = ...,
         references_without_image: int | None = ...,
         images_uncounted: bool | None = ...,
+        small_gallery: bool | None = ...,
         receipt: _common.Receipt | _types.ReceiptDict | None = ...,
     ) -> None: ...
     def HasField(self, field_name: _t.Literal["gallery", "calibration", "receipt"]) -> bool: ...
-    def ClearField(self, field_name: _t.Literal["gallery", "calibration", "surveys", "references_without_image", "images_uncounted", "receipt"]) -> None: ...
+    def ClearField(self, field_name: _t.Literal["gallery", "calibration", "surveys", "references_without_image", "images_uncounted", "small_gallery", "receipt"]) -> None: ...
 
 class StrangerSurvey(_protobuf.Message):
     """All pairs of a sample of a gallery's people."""
@@ -2393,7 +2397,7 @@ class GalleryCalibration(_protobuf.Message):
     """References that the gallery may grow to."""
     @property
     def valid_until(self) -> _protobuf.Timestamp:
-        """When it ends."""
+        """By when the daemon will have measured the gallery again."""
     least_fpir: float
     """The smallest target that it supports for as many references as were measured."""
     def __init__(

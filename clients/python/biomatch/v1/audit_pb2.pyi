@@ -238,9 +238,9 @@ class AuditEntry(_protobuf.Message):
     and "release" for a legal hold that a replay has placed or ended (the inputs are the hashes of its matter
     and of the lost entry), "protection" for a change of a protecting record (reasons has its kind, and "set"
     or "ended"), "damaged" for a signed substitute of a damaged entry, "calibration" for a gallery that the
-    daemon has measured again (reasons has "renewed", or "declined" and why), "retirement" at the end of a
-    retired node's log, or "policy" for a version of the policy that came into force, which policy_version
-    names."""
+    daemon has measured (reasons has "renewed", or "declined" and why), "near_miss" for a case about two ids
+    that a small gallery had let pass, "retirement" at the end of a retired node's log, or "policy" for a
+    version of the policy that came into force, which policy_version names."""
     policy_version: str
     """The version of the policy that allowed or denied it."""
     @property

@@ -796,6 +796,7 @@ class MatchBasis(_protobuf.Message):
     ATTEMPTS_FIELD_NUMBER: _t.ClassVar[int]
     REFER_RATE_FIELD_NUMBER: _t.ClassVar[int]
     SAMPLE_ID_FIELD_NUMBER: _t.ClassVar[int]
+    SMALL_GALLERY_FIELD_NUMBER: _t.ClassVar[int]
     model: str
     """The model, as "pack/version"."""
     calibration_id: str
@@ -815,6 +816,8 @@ class MatchBasis(_protobuf.Message):
     sample_id: str
     """The sample of people whose neighbours corrected the scores, as "gallery~1a2b3c4d" or
     "seen:purpose~1a2b3c4d". Several are separated by spaces. Empty if none did."""
+    small_gallery: bool
+    """True if the stricter rule for small galleries applied, because no sample had 300 people."""
     def __init__(
         self,
         *,
@@ -825,9 +828,10 @@ class MatchBasis(_protobuf.Message):
         attempts: int | None = ...,
         refer_rate: float | None = ...,
         sample_id: str | None = ...,
+        small_gallery: bool | None = ...,
     ) -> None: ...
     def HasField(self, field_name: _t.NoReturn) -> bool: ...
-    def ClearField(self, field_name: _t.Literal["model", "calibration_id", "target_rate", "compared", "attempts", "refer_rate", "sample_id"]) -> None: ...
+    def ClearField(self, field_name: _t.Literal["model", "calibration_id", "target_rate", "compared", "attempts", "refer_rate", "sample_id", "small_gallery"]) -> None: ...
 
 class RawScore(_protobuf.Message):
     """A comparison score, only for purposes with the right to see it."""

@@ -167,6 +167,7 @@ class EnrolRequest(_protobuf.Message):
     REHEARSAL_FIELD_NUMBER: _t.ClassVar[int]
     SKIP_KNOWN_FIELD_NUMBER: _t.ClassVar[int]
     EXAMINED_FIELD_NUMBER: _t.ClassVar[int]
+    OUTGROW_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
     """The purpose under which the endpoint asks. It may be left out if only one fits."""
     request_id: str
@@ -212,6 +213,9 @@ class EnrolRequest(_protobuf.Message):
     examined: bytes
     """Optional, with skip_known: what ExamineFile has returned for this picture. The face is then not read
     again."""
+    outgrow: bool
+    """True to store the face even if the gallery then has more references than a purpose can search. Those
+    searches then fail with TARGET_UNSUPPORTED. The purpose needs `pictures: files`."""
     def __init__(
         self,
         *,
@@ -230,9 +234,10 @@ class EnrolRequest(_protobuf.Message):
         rehearsal: _common.Rehearsal | _types.RehearsalDict | None = ...,
         skip_known: bool | None = ...,
         examined: bytes | None = ...,
+        outgrow: bool | None = ...,
     ) -> None: ...
     def HasField(self, field_name: _t.Literal["encounter", "reference", "capture", "document", "age", "rehearsal"]) -> bool: ...
-    def ClearField(self, field_name: _t.Literal["purpose", "request_id", "gallery", "subject_id", "encounter", "reference", "refuse_duplicates", "capture", "document", "age", "can_resend", "session", "rehearsal", "skip_known", "examined"]) -> None: ...
+    def ClearField(self, field_name: _t.Literal["purpose", "request_id", "gallery", "subject_id", "encounter", "reference", "refuse_duplicates", "capture", "document", "age", "can_resend", "session", "rehearsal", "skip_known", "examined", "outgrow"]) -> None: ...
 
 class EnrolResponse(_protobuf.Message):
     """What became of an enrolment."""
@@ -361,6 +366,7 @@ class BulkEnrolRequest(_protobuf.Message):
     REHEARSAL_FIELD_NUMBER: _t.ClassVar[int]
     SKIP_KNOWN_FIELD_NUMBER: _t.ClassVar[int]
     EXAMINED_FIELD_NUMBER: _t.ClassVar[int]
+    OUTGROW_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
     """The purpose under which the endpoint asks. It may be left out if only one fits."""
     request_id: str
@@ -397,6 +403,9 @@ class BulkEnrolRequest(_protobuf.Message):
     examined: bytes
     """Optional, with skip_known: what ExamineFile has returned for this picture. The face is then not read
     again."""
+    outgrow: bool
+    """True to store the face even if the gallery then has more references than a purpose can search. Those
+    searches then fail with TARGET_UNSUPPORTED. The purpose needs `pictures: files`."""
     def __init__(
         self,
         *,
@@ -413,9 +422,10 @@ class BulkEnrolRequest(_protobuf.Message):
         rehearsal: _common.Rehearsal | _types.RehearsalDict | None = ...,
         skip_known: bool | None = ...,
         examined: bytes | None = ...,
+        outgrow: bool | None = ...,
     ) -> None: ...
     def HasField(self, field_name: _t.Literal["encounter", "reference", "capture", "document", "age", "rehearsal"]) -> bool: ...
-    def ClearField(self, field_name: _t.Literal["purpose", "request_id", "gallery", "subject_id", "encounter", "reference", "refuse_duplicates", "capture", "document", "age", "rehearsal", "skip_known", "examined"]) -> None: ...
+    def ClearField(self, field_name: _t.Literal["purpose", "request_id", "gallery", "subject_id", "encounter", "reference", "refuse_duplicates", "capture", "document", "age", "rehearsal", "skip_known", "examined", "outgrow"]) -> None: ...
 
 class BulkEnrolError(_protobuf.Message):
     """Why a face was not stored: what Enrol would have failed with."""
@@ -1480,7 +1490,6 @@ class PlanImportResponse(_protobuf.Message):
     SEARCHES_FIELD_NUMBER: _t.ClassVar[int]
     KEEPS_IMAGES_FIELD_NUMBER: _t.ClassVar[int]
     PACK_LIMIT_FIELD_NUMBER: _t.ClassVar[int]
-    MEASURED_LIMIT_FIELD_NUMBER: _t.ClassVar[int]
     ID_PATTERN_FIELD_NUMBER: _t.ClassVar[int]
     ID_LETTER_CASE_FIELD_NUMBER: _t.ClassVar[int]
     ID_IGNORED_FIELD_NUMBER: _t.ClassVar[int]
@@ -1496,10 +1505,8 @@ class PlanImportResponse(_protobuf.Message):
     """True if the purpose keeps an image with each reference."""
     @property
     def pack_limit(self) -> SearchLimit:
-        """The lowest limit among the purposes that use the pack's calibration; unset if none searches the gallery."""
-    @property
-    def measured_limit(self) -> SearchLimit:
-        """The lowest limit of all, if measuring the gallery would raise it; otherwise unset."""
+        """The size at which enrolments are refused, because no measurement lets a purpose search more; unset for
+        none."""
     id_pattern: str
     """The pattern of the gallery's IdRule. With the next two fields, it says which ids mean one subject."""
     id_letter_case: int
@@ -1519,15 +1526,14 @@ class PlanImportResponse(_protobuf.Message):
         searches: bool | None = ...,
         keeps_images: bool | None = ...,
         pack_limit: SearchLimit | _types.SearchLimitDict | None = ...,
-        measured_limit: SearchLimit | _types.SearchLimitDict | None = ...,
         id_pattern: str | None = ...,
         id_letter_case: int | None = ...,
         id_ignored: str | None = ...,
         supersedes: bool | None = ...,
         receipt: _common.Receipt | _types.ReceiptDict | None = ...,
     ) -> None: ...
-    def HasField(self, field_name: _t.Literal["pack_limit", "measured_limit", "receipt"]) -> bool: ...
-    def ClearField(self, field_name: _t.Literal["examines", "references", "searches", "keeps_images", "pack_limit", "measured_limit", "id_pattern", "id_letter_case", "id_ignored", "supersedes", "receipt"]) -> None: ...
+    def HasField(self, field_name: _t.Literal["pack_limit", "receipt"]) -> bool: ...
+    def ClearField(self, field_name: _t.Literal["examines", "references", "searches", "keeps_images", "pack_limit", "id_pattern", "id_letter_case", "id_ignored", "supersedes", "receipt"]) -> None: ...
 
 class ExamineFileRequest(_protobuf.Message):
     """Asks about one file of an import."""

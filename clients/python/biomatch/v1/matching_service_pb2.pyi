@@ -1179,7 +1179,6 @@ class SearchPoint(_protobuf.Message):
     TARGET_FPIR_FIELD_NUMBER: _t.ClassVar[int]
     THRESHOLD_FIELD_NUMBER: _t.ClassVar[int]
     FPIR_FIELD_NUMBER: _t.ClassVar[int]
-    FPIR_WITHOUT_SUSPECTS_FIELD_NUMBER: _t.ClassVar[int]
     FNIR_FIELD_NUMBER: _t.ClassVar[int]
     target_fpir: float
     """The target. With a confidence of 95 % the true FPIR is no larger."""
@@ -1187,10 +1186,7 @@ class SearchPoint(_protobuf.Message):
     """The score that candidates must reach."""
     @property
     def fpir(self) -> _common.MeasuredShare:
-        """People for whom a search found somebody else. Unset if the threshold is extrapolated."""
-    @property
-    def fpir_without_suspects(self) -> _common.MeasuredShare:
-        """The same without suspected duplicates."""
+        """People for whom a search found somebody who is no suspect. Unset if the threshold is extrapolated."""
     @property
     def fnir(self) -> _common.MeasuredShare:
         """People of whom a search missed the other encounters. Unset if too few have several."""
@@ -1200,11 +1196,10 @@ class SearchPoint(_protobuf.Message):
         target_fpir: float | None = ...,
         threshold: float | None = ...,
         fpir: _common.MeasuredShare | _types.MeasuredShareDict | None = ...,
-        fpir_without_suspects: _common.MeasuredShare | _types.MeasuredShareDict | None = ...,
         fnir: _common.MeasuredShare | _types.MeasuredShareDict | None = ...,
     ) -> None: ...
-    def HasField(self, field_name: _t.Literal["fpir", "fpir_without_suspects", "fnir"]) -> bool: ...
-    def ClearField(self, field_name: _t.Literal["target_fpir", "threshold", "fpir", "fpir_without_suspects", "fnir"]) -> None: ...
+    def HasField(self, field_name: _t.Literal["fpir", "fnir"]) -> bool: ...
+    def ClearField(self, field_name: _t.Literal["target_fpir", "threshold", "fpir", "fnir"]) -> None: ...
 
 class ThresholdPair(_protobuf.Message):
     """Two subjects whose likeness raises the thresholds of a measured gallery. They may be strangers, twins, or
@@ -1269,8 +1264,8 @@ class MeasureGalleryResponse(_protobuf.Message):
     """References of the gallery."""
     @property
     def suspects(self) -> _protobuf.Messages[DuplicatePair]:
-        """What this call has found that looks like one person under two names, at most one for each probe. Each
-        counts as a false positive until one of the two is merged or deleted."""
+        """What this call has found that looks like one person under two names, at most one for each probe. They
+        raise no threshold."""
     @property
     def points(self) -> _protobuf.Messages[SearchPoint]:
         """Error rates by threshold; with the last part alone."""

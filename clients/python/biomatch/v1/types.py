@@ -91,6 +91,7 @@ ErrorReason = _t.Literal[
     "LOG_DIVERGED",
     "REQUEST_ID_REUSED",
     "TARGET_UNSUPPORTED",
+    "GALLERY_MEASURING",
     "NODE_UNPREPARED",
     "KEY_NEWEST",
     "REENCODING",
@@ -651,6 +652,7 @@ MatchBasisDict = _t.TypedDict("MatchBasisDict", {
     "attempts": "int | None",
     "refer_rate": "float | None",
     "sample_id": "str | None",
+    "small_gallery": "bool | None",
 }, total=False)
 
 RawScoreDict = _t.TypedDict("RawScoreDict", {
@@ -1341,7 +1343,6 @@ SearchPointDict = _t.TypedDict("SearchPointDict", {
     "target_fpir": "float | None",
     "threshold": "float | None",
     "fpir": "_common.MeasuredShare | MeasuredShareDict | None",
-    "fpir_without_suspects": "_common.MeasuredShare | MeasuredShareDict | None",
     "fnir": "_common.MeasuredShare | MeasuredShareDict | None",
 }, total=False)
 
@@ -1407,6 +1408,7 @@ EnrolRequestDict = _t.TypedDict("EnrolRequestDict", {
     "rehearsal": "_common.Rehearsal | RehearsalDict | None",
     "skip_known": "bool | None",
     "examined": "bytes | None",
+    "outgrow": "bool | None",
 }, total=False)
 
 EnrolResponseDict = _t.TypedDict("EnrolResponseDict", {
@@ -1448,6 +1450,7 @@ BulkEnrolRequestDict = _t.TypedDict("BulkEnrolRequestDict", {
     "rehearsal": "_common.Rehearsal | RehearsalDict | None",
     "skip_known": "bool | None",
     "examined": "bytes | None",
+    "outgrow": "bool | None",
 }, total=False)
 
 BulkEnrolErrorDict = _t.TypedDict("BulkEnrolErrorDict", {
@@ -1735,7 +1738,6 @@ PlanImportResponseDict = _t.TypedDict("PlanImportResponseDict", {
     "searches": "bool | None",
     "keeps_images": "bool | None",
     "pack_limit": "_enrolment_service.SearchLimit | SearchLimitDict | None",
-    "measured_limit": "_enrolment_service.SearchLimit | SearchLimitDict | None",
     "id_pattern": "str | None",
     "id_letter_case": "int | None",
     "id_ignored": "str | None",
@@ -1944,6 +1946,7 @@ GetGalleryResponseDict = _t.TypedDict("GetGalleryResponseDict", {
     "surveys": "_t.Iterable[_admin_service.StrangerSurvey | StrangerSurveyDict] | None",
     "references_without_image": "int | None",
     "images_uncounted": "bool | None",
+    "small_gallery": "bool | None",
     "receipt": "_common.Receipt | ReceiptDict | None",
 }, total=False)
 

@@ -12,6 +12,7 @@
 #include "service/matching/decide/report.h"
 #include "service/matching/standing/blocking.h"
 #include "service/matching/standing/standing.h"
+#include "service/matching/strictness/growth.h"
 
 int admission_prepare(struct service_call *call, struct admission *write)
 {
@@ -331,6 +332,20 @@ static int admission_check_newest(const struct service_call *call, const struct 
 			    gallery_faces_find(&write->from, write->encounter.id));
 }
 
+/* Returns whether the write leaves its gallery with one more reference. */
+static bool admission_grows(const struct admission *write, const struct admission_target *target)
+{
+	if (write->kind != WRITE_KIND(ENROL))
+		return write->kind == WRITE_KIND(COPY);
+	if (!target->rules.supersede || target->has.is_held || target->corrects_file)
+		return true;
+	for (size_t i = 0; i < target->has.n; i++) {
+		if (!strcmp(target->has.encounters[i].type, write->encounter.type))
+			return false;
+	}
+	return true;
+}
+
 static int admission_check(struct service_call *call, struct db_txn *txn,
 			   struct admission_target *target)
 {
@@ -340,6 +355,8 @@ static int admission_check(struct service_call *call, struct db_txn *txn,
 	write->result.case_id = (char *)(uintptr_t) "";
 	if (!error && write->kind == WRITE_KIND(COPY))
 		error = ids_check_subject(call, txn, target->gallery, "galleries", write->subject);
+	if (!error && admission_grows(write, target))
+		error = growth_check_write(call, txn, target->gallery, write->may_outgrow);
 	if (!error)
 		error = doubles_check(call, txn, target);
 	if (error == BM_EDUPLICATE && !write->result.is_barred && write->result.n_candidates)
@@ -481,7 +498,7 @@ static int admission_admit(struct service_call *call, struct db_txn *txn)
 	call->outcome.verdict = write->verdict;
 	if (!error && write->kind == WRITE_KIND(UPDATE) && !write->verdict)
 		call->outcome.encounter_status = write->encounter.inactive ? "INACTIVE" : "ACTIVE";
-	return error ?: write_make(call, txn);
+	return error ?: write_make(call, txn) ?: doubles_note_near_misses(call, txn);
 }
 
 int admission_apply(struct service_call *call, struct db_txn *txn, int finding)

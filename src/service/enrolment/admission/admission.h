@@ -50,6 +50,7 @@ struct admission {
 	struct probe *probe;                /* a new face; NULL for a stored one */
 	bool asks_search;
 	bool skips_known;           /* a picture that the subject has already is not stored again */
+	bool may_outgrow;           /* the gallery may become too large for its searches */
 	bool is_undated;            /* an import's picture of unknown age, which replaces none */
 	bool needs_match;           /* the face must have matched a document (matched.h) */
 	char **galleries, **others; /* in which a copy is to be, and which it is to leave */

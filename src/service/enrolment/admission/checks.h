@@ -48,6 +48,8 @@ int doubles_plan(struct service_call *call, struct db_txn *txn,
  */
 int doubles_check(struct service_call *call, struct db_txn *txn,
 		  struct admission_target *target) BM_MUST_CHECK;
+/* After the write: stores the pairs that only the rule for small galleries has let pass. */
+int doubles_note_near_misses(struct service_call *call, struct db_txn *txn) BM_MUST_CHECK;
 
 /* earlier.c */
 int earlier_make_digests(struct service_call *call) BM_MUST_CHECK;

@@ -6,6 +6,7 @@
 #include "service/matching/standing/bars.h"
 #include "service/matching/standing/blocking.h"
 #include "service/matching/standing/links.h"
+#include "store/gallery/kinds.h"
 #include "store/gallery/lookalikes.h"
 
 /* Candidates of earlier cases that an answer names beside those of its search. */
@@ -329,7 +330,9 @@ static int doubles_check_source(struct service_call *call, struct db_txn *txn,
 						  write->encounter.id, claim)
 				: BM_ENOMEM;
 
-	return error || !claim->judged.band || claim->judged.score < claim->judged.threshold
+	/* No later search would find this pair, so the rule for small galleries does not count. */
+	return error || !claim->judged.band ||
+			       claim->judged.score < claim->judged.threshold - claim->how.tightened
 		       ? error
 		       : doubles_add(call, txn, target, write->source);
 }
@@ -354,4 +357,44 @@ int doubles_check(struct service_call *call, struct db_txn *txn, struct admissio
 	if (!error && is_new)
 		error = doubles_check_barred(call, txn, target);
 	return error || !write->result.n_candidates ? error : BM_EDUPLICATE;
+}
+
+/* The item is the draft of a case. cases/near_misses.c compares the two again later. */
+static int doubles_note_near_miss(struct service_call *call, struct db_txn *txn, char *gallery,
+				  char *other)
+{
+	struct gallery_store *store = call->service->options.store;
+	const struct admission *write = call->admission;
+	Biomatch__V1__Case draft = BIOMATCH__V1__CASE__INIT;
+	char name[ITEM_NAME_LEN] = NEAR_MISS_PREFIX KIND_PAIR;
+	uint8_t owners[2][REQUESTS_OWNER_LEN];
+	bool is_enrolled;
+	const int error = gallery_is_enrolled(store, txn, gallery, other, &is_enrolled)
+				  ?: gallery_owner(store, txn, gallery, write->subject, owners[0])
+				  ?: gallery_owner(store, txn, gallery, other, owners[1]);
+
+	/* The other one may have been erased since the search. */
+	if (error || !is_enrolled)
+		return error;
+	kind_name_pair(owners[0], owners[1], name + strlen(NEAR_MISS_PREFIX));
+	draft.gallery = gallery;
+	draft.subject_id = write->subject;
+	draft.candidates = &other;
+	draft.n_candidates = 1;
+	draft.opened_for = (char *)(uintptr_t)write->purpose->name;
+	draft.endpoint = (char *)(uintptr_t)write->endpoint;
+	return items_put_message(call->service, txn, name, (const uint8_t *)owners, 2, &draft.base);
+}
+
+int doubles_note_near_misses(struct service_call *call, struct db_txn *txn)
+{
+	const struct admission *write = call->admission;
+	int error = 0;
+
+	for (const struct admission_target *t = write->targets;
+	     t < write->targets + write->n_targets; t++) {
+		for (size_t i = 0; !error && i < t->search.n_near; i++)
+			error = doubles_note_near_miss(call, txn, t->gallery, t->search.near[i]);
+	}
+	return error;
 }

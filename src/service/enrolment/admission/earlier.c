@@ -173,7 +173,7 @@ int earlier_allowing(struct service_call *call, struct db_txn *txn,
 			continue;
 		if (earlier_has_verified(write, c))
 			error = remembered_compare(call, txn, REMEMBERED_CASE_PREFIX, c->case_id,
-						   write->probe, &likeness);
+						   write->probe, REMEMBERED_ADMITS, &likeness);
 		if (likeness == REMEMBERED_SAME ||
 		    (case_matter(c) == CASE_OF_FACE && earlier_is_about(write, target, c)))
 			*out = c;
@@ -197,10 +197,10 @@ int earlier_refusing(struct service_call *call, struct db_txn *txn,
 		if (b->stops == STOPS(WRITES) || !c)
 			continue;
 		if ((any_picture || is_at_gates) && !c->is_application)
-			error = remembered_compare(call, txn,
-						   is_at_gates ? REFUSED_TEMPLATE_PREFIX
-							       : REMEMBERED_CASE_PREFIX,
-						   c->case_id, write->probe, &likeness);
+			error = remembered_compare(
+				call, txn,
+				is_at_gates ? REFUSED_TEMPLATE_PREFIX : REMEMBERED_CASE_PREFIX,
+				c->case_id, write->probe, REMEMBERED_REFUSES, &likeness);
 		if (likeness == REMEMBERED_SAME || case_same_digest(c->face, write->face))
 			*out = c;
 	}

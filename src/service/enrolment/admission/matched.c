@@ -50,7 +50,8 @@ int matched_take(struct service_call *call, struct db_txn *txn, const struct pro
 		enum remembered_likeness likeness = REMEMBERED_UNKNOWN;
 
 		if (strstr(name, key))
-			error = remembered_compare(call, txn, name, "", capture, &likeness);
+			error = remembered_compare(call, txn, name, "", capture, REMEMBERED_ADMITS,
+						   &likeness);
 		if (likeness != REMEMBERED_SAME)
 			continue;
 		error = items_remove(call->service, txn, name);

@@ -163,8 +163,8 @@ static int takeover_check_gallery(struct service_call *call, struct gallery_snap
 	if (error || !handover.unsupported)
 		return error;
 	return call_failf(call, BM_ETARGET, NULL,
-			  "the second model cannot search for purpose %s yet; measure it: biomatch "
-			  "calibrate --gallery %s",
+			  "the second model cannot search for purpose %s yet; wait until the "
+			  "daemon has measured gallery %s, or raise target_fpir",
 			  handover.unsupported->name, at->own.name);
 }
 

@@ -118,6 +118,8 @@ static int enrol_allow(struct service_call *call, const Biomatch__V1__EnrolReque
 				  "an imported file comes without a capture or a document");
 	if (!error && request->skip_known)
 		error = examined_allow(call, "skip_known");
+	if (!error && request->outgrow)
+		error = examined_allow(call, "outgrow");
 	return error ? error : call_check_request_id(call, request->request_id);
 }
 
@@ -139,6 +141,7 @@ static int enrol_prepare(struct service_call *call)
 		.probe = request->capture ? &compare->reference : &compare->probe,
 		.asks_search = request->refuse_duplicates,
 		.skips_known = request->skip_known,
+		.may_outgrow = request->outgrow,
 		.is_undated =
 			call->stream && !(request->encounter && request->encounter->captured_at),
 		.needs_match =

@@ -8,6 +8,7 @@
 #include "service/core/allow.h"
 #include "service/core/times.h"
 #include "service/matching/decide/match.h"
+#include "service/matching/decide/small_gallery.h"
 #include "service/matching/standing/erasure.h"
 #include "service/matching/strictness/calibration.h"
 #include "service/matching/strictness/measurement.h"
@@ -347,6 +348,8 @@ static int get_gallery(struct service_call *call, struct outcome *outcome)
 		error = populations_report(call, &info, out);
 	if (error)
 		return call_fail(call, error, error == BM_ENOGALLERY ? "name" : NULL, NULL);
+	out->small_gallery =
+		small_gallery_is(&(struct terms){.service = call->service}, info.name, call->pack);
 	outcome->response = &out->base;
 	return 0;
 }

@@ -7,7 +7,7 @@
 struct import_plan {
 	struct gallery_info gallery;
 	struct service_limits limits;
-	Biomatch__V1__SearchLimit by_pack, measured;
+	Biomatch__V1__SearchLimit limit;
 };
 
 static int import_plan_prepare(struct service_call *call)
@@ -57,10 +57,7 @@ static int import_plan_read(struct service_call *call, struct outcome *outcome)
 	out->keeps_images = call->purpose->keep_image != POLICY_KEEP_NOTHING;
 	out->supersedes =
 		policy_admission(call->policy->policy, call->purpose, plan->gallery.name).supersede;
-	out->pack_limit = import_plan_report_limit(&plan->limits.by_pack, &plan->by_pack);
-	if (plan->limits.calibrated.can_measure)
-		out->measured_limit =
-			import_plan_report_limit(&plan->limits.calibrated, &plan->measured);
+	out->pack_limit = import_plan_report_limit(&plan->limits.enforced, &plan->limit);
 	out->id_pattern = plan->gallery.id_rule.pattern;
 	out->id_letter_case = plan->gallery.id_rule.letter_case;
 	out->id_ignored = plan->gallery.id_rule.ignored;

@@ -49,8 +49,10 @@ static int applications_find_verdict(struct service_call *call, struct db_txn *t
 		enum remembered_likeness likeness = REMEMBERED_UNKNOWN;
 
 		if (case_allows(all->message) || case_refuses(all->message))
-			error = remembered_compare(call, txn, REMEMBERED_CASE_PREFIX,
-						   all->message->case_id, capture, &likeness);
+			error = remembered_compare(
+				call, txn, REMEMBERED_CASE_PREFIX, all->message->case_id, capture,
+				case_refuses(all->message) ? REMEMBERED_REFUSES : REMEMBERED_ADMITS,
+				&likeness);
 		if (likeness == REMEMBERED_SAME)
 			*out = all->message;
 	}

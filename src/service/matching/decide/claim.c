@@ -2,6 +2,7 @@
 
 #include "base/clock.h"
 #include "neighbourhood.h"
+#include "small_gallery.h"
 
 _Static_assert(POLICY_MAX_REFERENCES <= GALLERY_MAX_REFERENCES, "what a policy may ask for");
 
@@ -57,6 +58,8 @@ int claim_decide(struct claim *claim, struct gallery_snapshot *snapshot,
 	if (!error)
 		error = strictness_of_comparison(&claim->terms, view->pack, claim->compared,
 						 &claim->how);
+	if (!error)
+		small_gallery_guard_comparison(&claim->terms, gallery->name, &claim->how);
 	if (!error)
 		error = claim_judge(claim, snapshot, references.template);
 	bytes_wipe(template, sizeof(template));

@@ -13,6 +13,7 @@
 #include "service/core/times.h"
 #include "service/matching/standing/attempts.h"
 #include "service/matching/strictness/populations.h"
+#include "small_gallery.h"
 
 int compare_prepare_age(struct service_call *call, const Biomatch__V1__Age *age,
 			const Google__Protobuf__Timestamp *captured_at, struct compare *compare)
@@ -173,6 +174,7 @@ int compare_decide(struct service_call *call, struct compare *compare, struct ou
 		return BM_ENOMEM;
 	if (strictness_of_comparison(&terms, call->pack, 1, &how))
 		return strictness_refuse(call, &how, how.attempts);
+	small_gallery_guard_comparison(&terms, NULL, &how);
 	judged = compare_judge(compare, &terms, &how, &is_reference);
 	morph_judge(call, &compare->morph, &judged);
 	error = applications_recall(call, compare, &judged, &out->case_id);

@@ -154,10 +154,8 @@ int strictness_of_search(struct service_call *call, const struct gallery_info *g
 	/* Beyond the pack's calibration, its last point applies to corrected scores. */
 	by_pack = out->pack->calibration[out->pack->calibration_len - 1].score;
 	error = match_threshold(out->pack, out->rate, references * out->attempts, &by_pack);
-	if (policy_goes_by_gallery(purpose))
+	if (error || policy_goes_by_gallery(purpose))
 		error = calibration_of_search(call, galleries, n, out);
-	else if (error)
-		error = strictness_refuse(call, out, references * out->attempts);
 	else
 		out->threshold = by_pack;
 	out->raised = fmaxf(out->threshold - by_pack, 0);
@@ -203,11 +201,25 @@ static Biomatch__V1__ScoreBand match_band(const struct pack *pack, float score, 
 					   : BIOMATCH__V1__SCORE_BAND__SCORE_BAND_BELOW;
 }
 
+struct strictness strictness_untightened(const struct strictness *how)
+{
+	struct strictness out = *how;
+
+	out.threshold -= how->tightened;
+	out.raised -= how->tightened;
+	out.refer_threshold = fminf(out.refer_threshold, out.threshold);
+	out.tightened = 0;
+	return out;
+}
+
 struct judgement match_judge(const struct strictness *how, float score, float deduction,
 			     float probe, float reference)
 {
 	/* The corrected score has to reach the pack's threshold, not one that was raised. */
 	const float beyond = fmaxf(deduction - how->raised, 0);
+	/* The rule for small galleries leaves the lower end of a zone of referrals where it is. */
+	const float refer_beyond =
+		how->refer_rate ? fmaxf(deduction - how->raised + how->tightened, 0) : beyond;
 	/* A score that would do for better pictures is referred. */
 	const float margin = pack_margin(how->pack, probe, reference);
 	const int unreadable =
@@ -221,7 +233,7 @@ struct judgement match_judge(const struct strictness *how, float score, float de
 	out.band = match_band(how->pack, score, out.threshold);
 	if (score >= out.threshold) {
 		out.decision = BIOMATCH__V1__DECISION__DECISION_MATCH;
-	} else if (!unreadable && score < how->refer_threshold + beyond) {
+	} else if (!unreadable && score < how->refer_threshold + refer_beyond) {
 		out.decision = BIOMATCH__V1__DECISION__DECISION_NO_MATCH;
 	} else {
 		out.decision = BIOMATCH__V1__DECISION__DECISION_REFER;
@@ -304,6 +316,7 @@ Biomatch__V1__MatchBasis *match_basis(struct service_call *call, const struct st
 	out->model = (char *)(uintptr_t)pack->model;
 	out->calibration_id = (char *)(uintptr_t)calibration;
 	out->sample_id = sample;
+	out->small_gallery = how->is_small_gallery;
 	out->target_rate = how->rate;
 	out->refer_rate = how->refer_rate;
 	out->compared = compared;

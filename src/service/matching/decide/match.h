@@ -23,7 +23,9 @@ struct strictness {
 	uint64_t attempts;                      /* that the thresholds are corrected for */
 	double each_rate;                       /* what is left of the rate for one reference */
 	char calibration_id[STRICTNESS_ID_LEN]; /* that they are from; "" for the pack's */
-	float raised; /* above the pack's threshold, by that calibration */
+	float raised;          /* above the pack's threshold, by that calibration and by the next */
+	float tightened;       /* by the rule for small galleries (small_gallery.h) */
+	bool is_small_gallery; /* that rule applies, even if the threshold was high enough */
 	/* The samples that correct the scores; see neighbourhood.h. */
 	char sample_id[STRICTNESS_SAMPLES * STRICTNESS_SAMPLE_LEN];
 };
@@ -65,11 +67,11 @@ int strictness_refuse(struct service_call *call, const struct strictness *how,
 /*
  * For a search of galleries together: the per-comparison FMR f that meets the
  * purpose's FPIR over all references and attempts, 1 - (1 - f)^(n attempts) = FPIR
- * (ISO/IEC 19795-1, independent comparisons). Where the purpose asks for what was measured on the
- * galleries, each has its part of the FPIR, and the strictest threshold is that of all. BM_ETARGET
- * where the calibration's sample cannot support it. However small the galleries are, Identify and
- * Walk compare no subject more loosely than a verification at the purpose's target FMR would. A
- * gallery whose `set` is 0 is left to another model, and only takes its part of the FPIR.
+ * (ISO/IEC 19795-1, independent comparisons). Beyond the pack's calibration, or if the purpose asks
+ * for it, the galleries' measurements apply (calibration_of_search, with its errors). However small
+ * the galleries are, Identify and Walk compare no subject more loosely than a verification at the
+ * purpose's target FMR would. A gallery whose `set` is 0 is left to another model, and only takes
+ * its part of the FPIR.
  */
 int strictness_of_search(struct service_call *call, const struct gallery_info *galleries, size_t n,
 			 struct strictness *out);
@@ -96,6 +98,8 @@ uint64_t strictness_room(const struct pack *pack, double fpir, unsigned frames);
  */
 struct judgement match_judge(const struct strictness *how, float score, float deduction,
 			     float probe, float reference);
+/* Returns the strictness that would apply without the rule for small galleries. */
+struct strictness strictness_untightened(const struct strictness *how);
 /* Refers for this finding, unless it is 0. The band stays, so an officer sees how the faces
  * compare. */
 void match_overrule(struct judgement *judged, int finding);

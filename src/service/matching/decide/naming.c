@@ -102,9 +102,9 @@ static int naming_check_refused(struct referrals_walk walk, const struct probe *
 		enum remembered_likeness likeness = REMEMBERED_UNKNOWN;
 
 		if (found)
-			walk.error =
-				remembered_compare(walk.call, walk.txn, REFUSED_TEMPLATE_PREFIX,
-						   found->case_id, probe, &likeness);
+			walk.error = remembered_compare(walk.call, walk.txn,
+							REFUSED_TEMPLATE_PREFIX, found->case_id,
+							probe, REMEMBERED_REFUSES, &likeness);
 		if (likeness != REMEMBERED_OTHER)
 			return walk.error ?: BM_EEARLIER;
 	}

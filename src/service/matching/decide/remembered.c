@@ -6,6 +6,7 @@
 #include "policy/galleries.h"
 #include "probe.h"
 #include "service/core/items.h"
+#include "small_gallery.h"
 
 int remembered_views(struct service_call *call, const struct probe *probe,
 		     Biomatch__Node__V1__ModelFace ***out, size_t *n)
@@ -75,7 +76,8 @@ int remembered_read(struct service_call *call, struct db_txn *txn, const char *p
 
 static enum remembered_likeness remembered_judge(const struct service_call *call,
 						 const struct model_view *now,
-						 const struct model_view *before)
+						 const struct model_view *before,
+						 enum remembered_effect effect)
 {
 	struct policy_purpose rules = policy_admission(call->policy->policy, call->purpose,
 						       call->request.galleries[0] ?: "");
@@ -89,6 +91,8 @@ static enum remembered_likeness remembered_judge(const struct service_call *call
 	if (!now->embedding || !before->embedding ||
 	    strictness_of_comparison(&terms, call->pack, 1, &how))
 		return REMEMBERED_UNKNOWN;
+	if (effect == REMEMBERED_ADMITS)
+		small_gallery_guard_comparison(&terms, NULL, &how);
 	judged = claim_compare_faces(now, before, &terms, &how);
 	if (judged.finding)
 		return REMEMBERED_UNKNOWN;
@@ -96,7 +100,8 @@ static enum remembered_likeness remembered_judge(const struct service_call *call
 }
 
 int remembered_compare(struct service_call *call, struct db_txn *txn, const char *prefix,
-		       const char *rest, const struct probe *probe, enum remembered_likeness *out)
+		       const char *rest, const struct probe *probe, enum remembered_effect effect,
+		       enum remembered_likeness *out)
 {
 	Biomatch__Node__V1__RememberedFace *face = NULL;
 	struct model_view now, before;
@@ -108,6 +113,6 @@ int remembered_compare(struct service_call *call, struct db_txn *txn, const char
 	now = probe_face(call->pack, probe);
 	error = remembered_view(call, face->views, face->n_views, call->pack, &before);
 	if (!error)
-		*out = remembered_judge(call, &now, &before);
+		*out = remembered_judge(call, &now, &before, effect);
 	return error;
 }

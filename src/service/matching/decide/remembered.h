@@ -19,9 +19,11 @@ int remembered_read(struct service_call *call, struct db_txn *txn, const char *p
 		    const char *rest, Biomatch__Node__V1__RememberedFace **out) BM_MUST_CHECK;
 
 enum remembered_likeness { REMEMBERED_UNKNOWN, REMEMBERED_SAME, REMEMBERED_OTHER };
+/* What the same face would get. Only one that is admitted meets the rule for small galleries. */
+enum remembered_effect { REMEMBERED_REFUSES, REMEMBERED_ADMITS };
 /* Compares a probe, which may be NULL, with such an item, as Compare does. */
 int remembered_compare(struct service_call *call, struct db_txn *txn, const char *prefix,
-		       const char *rest, const struct probe *probe,
+		       const char *rest, const struct probe *probe, enum remembered_effect effect,
 		       enum remembered_likeness *out) BM_MUST_CHECK;
 /* Adds the capture's liveness score, if the networks have judged it. probe may be NULL. */
 void remembered_note_liveness(const struct service_call *call, const struct probe *probe,

@@ -103,7 +103,7 @@ static struct gallery_search search_options(struct service_call *call, const str
 		.probe = part->view.embedding,
 		.dim = part->galleries[at].dim,
 		.recognisability = part->view.recognisability,
-		.threshold = part->how.threshold,
+		.threshold = part->how.threshold - part->how.tightened,
 		.without = search_without(search, model, at),
 		.max_candidates = sieve_room(sieve, search->max_candidates),
 		/* A reference that may have expired names nobody, but still shows a duplicate. */
@@ -146,8 +146,10 @@ static int search_take(struct service_call *call, struct gallery_snapshot *snaps
 		       struct sieve *sieve, struct gallery_search *done)
 {
 	struct search_part *part = &search->parts[model];
-	int error = sieve_apply(sieve, snapshot, done, search->max_candidates);
+	int error;
 
+	sieve->near = call->admission ? search : NULL;
+	error = sieve_apply(sieve, snapshot, done, search->max_candidates);
 	part->dropped = fmaxf(part->dropped, sieve->dropped);
 	sieve_close(sieve);
 	return error ? error : search_merge(call, search, model, at, &done->result);

@@ -13,6 +13,9 @@
 /* Bytes in the name of a list of expected travellers. */
 #define SEARCH_LIST_MAX 64
 
+/* So many near misses of one search are kept. */
+#define SEARCH_NEAR_MAX 4
+
 /* What one model does in a search (search_plan.h). */
 struct search_part {
 	struct model_view view; /* its pack is NULL if the model takes no part */
@@ -21,7 +24,7 @@ struct search_part {
 	struct gallery_info *galleries; /* by its templates; `set` is 0 if it leaves one out */
 	struct gallery_named *named;    /* of each gallery, if the search is_named */
 	uint64_t unseen_row;            /* search_catch_up begins here */
-	float dropped; /* the best score that only the correction kept from matching; 0 for none */
+	float dropped; /* the best score that the sieve kept from matching; 0 for none */
 };
 enum search_model { SEARCH_FIRST, SEARCH_SECOND, SEARCH_MODELS };
 
@@ -59,6 +62,9 @@ struct search {
 	struct model_view view;
 	struct found *found; /* best first */
 	size_t n_found;
+	/* The subjects whom only the rule for small galleries has kept from being found. */
+	char *near[SEARCH_NEAR_MAX];
+	size_t n_near;
 	struct search *rivals; /* that followed it for a better fit; NULL for none */
 	uint64_t compared;
 };

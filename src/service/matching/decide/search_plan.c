@@ -1,8 +1,10 @@
 #include "search_plan.h"
 
 #include "base/clock.h"
+#include "duplicate_search.h"
 #include "filter.h"
 #include "service/matching/expected/lists.h"
+#include "small_gallery.h"
 
 int search_name_subjects(struct service_call *call, struct db_txn *txn, const char *gallery,
 			 uint8_t (**out)[REQUESTS_OWNER_LEN], size_t *n)
@@ -116,6 +118,19 @@ bool search_plan_has(const struct search *search, enum search_model model, size_
 	return second->galleries[at].encounters != first->galleries[at].encounters;
 }
 
+/* Returns whether a search admits somebody, or looks for the duplicates of an enrolment. */
+static bool search_plan_is_guarded(const struct service_call *call, const struct search *search)
+{
+	return !search->is_for_rivals && !search->is_for_entry && !duplicate_search_is(call) &&
+	       call->rpc->operation != POLICY_IDENTIFY_STORED;
+}
+
+/* Returns whether a model has no threshold for the search, now or for good. */
+static bool search_plan_lacks(int error)
+{
+	return error == BM_ETARGET || error == BM_EMEASURING;
+}
+
 /* `galleries` have the sizes that the threshold is for. */
 static int search_plan_threshold(struct service_call *call, struct gallery_snapshot *snapshot,
 				 const struct search *search, const struct gallery_info *galleries,
@@ -128,9 +143,14 @@ static int search_plan_threshold(struct service_call *call, struct gallery_snaps
 	error = search->is_named
 			? search_find_named(call, snapshot, search, galleries, part)
 			: strictness_of_search(call, galleries, search->n_names, &part->how);
-	if (!error)
-		strictness_count_attempts(&part->how, search->attempts);
-	return error;
+	if (error)
+		return part == &search->parts[SEARCH_SECOND] && search_plan_lacks(error)
+			       ? BM_ETARGET
+			       : error;
+	strictness_count_attempts(&part->how, search->attempts);
+	if (search_plan_is_guarded(call, search))
+		small_gallery_guard_search(call, galleries, search->n_names, &part->how);
+	return 0;
 }
 
 /*
@@ -194,7 +214,7 @@ static int search_plan_first(struct service_call *call, struct gallery_snapshot 
 	part->galleries = search->galleries;
 	part->error = search_plan_threshold(call, snapshot, search, part->galleries, part);
 	for (size_t i = 0; i < search->n_names; i++) {
-		if (part->error != BM_ETARGET || search_plan_has(search, SEARCH_FIRST, i))
+		if (!search_plan_lacks(part->error) || search_plan_has(search, SEARCH_FIRST, i))
 			return part->error;
 	}
 	call->error = (struct wire_error){0};

@@ -2,6 +2,8 @@
 
 #include <math.h>
 
+#include "search.h"
+
 /* A list that was too short is made so many times as long. */
 #define SIEVE_GROWTH 8
 
@@ -20,9 +22,42 @@ void sieve_close(struct sieve *sieve)
 	neighbourhoods_close(&sieve->neighbourhoods);
 }
 
+static bool sieve_may_drop(const struct sieve *sieve)
+{
+	return sieve->neighbourhoods.n || (sieve->how && sieve->how->tightened > 0);
+}
+
 size_t sieve_room(const struct sieve *sieve, size_t wanted)
 {
-	return sieve->neighbourhoods.n ? GALLERY_MAX_CANDIDATES : wanted;
+	return sieve_may_drop(sieve) ? GALLERY_MAX_CANDIDATES : wanted;
+}
+
+static bool sieve_passes(const struct strictness *how, const struct gallery_search *search,
+			 const struct gallery_candidate *one)
+{
+	return match_judge(how, one->score, one->deduction, search->recognisability,
+			   one->recognisability)
+		       .decision == BIOMATCH__V1__DECISION__DECISION_MATCH;
+}
+
+static int sieve_drop(struct sieve *sieve, const struct gallery_search *search,
+		      const struct gallery_candidate *one)
+{
+	const struct strictness untightened = strictness_untightened(sieve->how);
+	struct search *to = sieve->near;
+
+	sieve->dropped = fmaxf(sieve->dropped, one->score);
+	if (!to || to->n_near == SEARCH_NEAR_MAX || !sieve_passes(&untightened, search, one))
+		return 0;
+	for (size_t i = 0; i < to->n_near; i++) {
+		if (!strcmp(to->near[i], one->subject))
+			return 0;
+	}
+	to->near[to->n_near] = arena_strndup(search->arena, one->subject, strlen(one->subject));
+	if (!to->near[to->n_near])
+		return BM_ENOMEM;
+	to->n_near++;
+	return 0;
 }
 
 static int sieve_keep(struct sieve *sieve, const struct neighbourhoods_probe *probe,
@@ -39,14 +74,12 @@ static int sieve_keep(struct sieve *sieve, const struct neighbourhoods_probe *pr
 				: neighbourhoods_deduct_row(&sieve->neighbourhoods, probe, one->row,
 							    one->score, &one->deduction);
 
+		if (!error && sieve_passes(sieve->how, search, one))
+			result->candidates[kept++] = *one;
+		else if (!error)
+			error = sieve_drop(sieve, search, one);
 		if (error)
 			return error;
-		if (match_judge(sieve->how, one->score, one->deduction, search->recognisability,
-				one->recognisability)
-			    .decision == BIOMATCH__V1__DECISION__DECISION_MATCH)
-			result->candidates[kept++] = *one;
-		else
-			sieve->dropped = fmaxf(sieve->dropped, one->score);
 	}
 	result->n = kept;
 	return 0;
@@ -82,7 +115,7 @@ int sieve_apply(struct sieve *sieve, struct gallery_snapshot *snapshot,
 	uint64_t person;
 	int error = search->error;
 
-	if (error || !sieve->neighbourhoods.n || !search->result.n)
+	if (error || !sieve_may_drop(sieve) || !search->result.n)
 		return error;
 	/* Such a probe is rotated like its row, which was in use before the search began. */
 	if (search->from_reference) {

@@ -1,6 +1,7 @@
 /*
  * The second half of a search. The store finds subjects by the pack's score, which is never below
- * the corrected one. The sieve keeps those whose corrected score matches, too.
+ * the corrected one. The sieve keeps those whose corrected score matches, too, and who pass the
+ * rule for small galleries.
  */
 #ifndef SERVICE_DECIDE_SIEVE_H
 #define SERVICE_DECIDE_SIEVE_H
@@ -13,7 +14,8 @@ struct sieve {
 	struct gallery_store *store;
 	const struct gallery_info *gallery;
 	const struct strictness *how;
-	float dropped; /* the best score of a subject who was not kept; 0 for none */
+	float dropped;       /* the best score of a subject who was not kept; 0 for none */
+	struct search *near; /* gets the near misses, in the search's arena; may be NULL */
 };
 
 /* Names the gallery's sample in how. Borrows both. */

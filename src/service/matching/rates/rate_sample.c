@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "face/pack/pack.h"
 #include "service/matching/decide/neighbourhood.h"
+#include "service/matching/decide/small_gallery.h"
 
 #define RATE_SAMPLE_YEAR_MS (365.25 * 24 * 3600 * 1000)
 
@@ -100,8 +101,10 @@ size_t rate_sample_strangers(struct gallery_snapshot *snapshot, const struct cla
 	size_t placed = 0;
 
 	/* Each has one reference here, whatever the claimed subject has. */
-	if (strictness_of_comparison(&claim->terms, view->pack, 1, &how) ||
-	    rate_sample_correct(snapshot, claim, &how, met, n))
+	if (strictness_of_comparison(&claim->terms, view->pack, 1, &how))
+		return 0;
+	small_gallery_guard_comparison(&claim->terms, claim->gallery.name, &how);
+	if (rate_sample_correct(snapshot, claim, &how, met, n))
 		return 0;
 	for (; placed < n && placed < RATE_SAMPLE_STRANGERS; placed++) {
 		const struct gallery_stranger *stranger = &met[placed];

@@ -2,18 +2,12 @@
 
 #include <math.h>
 #include <stdio.h>
-#include <time.h>
 
 #include "base/clock.h"
-#include "base/log.h"
 #include "base/utc.h"
-#include "measurement.h"
+#include "growth.h"
+#include "remeasure.h"
 #include "service/core/times.h"
-
-/* With so much of its time or of its references used up, the log says so, as the alert does. */
-#define CALIBRATION_WARN      0.9
-#define CALIBRATION_REPEAT_NS (3600 * CLOCK_NS_PER_SEC)
-#define CALIBRATION_MEMORY    ((size_t)1 << 20)
 
 /* What holds a rate in a gallery. */
 struct calibration {
@@ -49,69 +43,6 @@ int calibration_to_wire(struct service_call *call,
 	return to->valid_until ? 0 : BM_ENOMEM;
 }
 
-static int calibration_fail(struct service_call *call, const struct gallery_info *gallery,
-			    const char *why)
-{
-	return call_failf(call, BM_ETARGET, NULL,
-			  "gallery %s %s; measure it: biomatch calibrate --gallery %s",
-			  gallery->name, why, gallery->name);
-}
-
-static struct calibration_use calibration_used(const Biomatch__Node__V1__Measurement *measurement,
-					       const struct gallery_info *gallery)
-{
-	return (struct calibration_use){
-		.is_kept = true,
-		.age = (double)(clock_wall_ms() - measurement->measured_ms) / CALIBRATION_AGE_MS,
-		.references = (double)gallery->encounters /
-			      (double)(CALIBRATION_GROWTH * measurement->references),
-		.model = !measurement_is_of(measurement, gallery)};
-}
-
-int calibration_read_use(struct service *service, const struct gallery_info *gallery,
-			 struct calibration_use *out)
-{
-	Biomatch__Node__V1__Measurement *measurement;
-	struct arena arena;
-	int error;
-
-	*out = (struct calibration_use){0};
-	arena_init(&arena, CALIBRATION_MEMORY);
-	error = measurement_read(service, gallery, &arena, &measurement);
-	if (!error && measurement)
-		*out = calibration_used(measurement, gallery);
-	arena_deinit(&arena);
-	return error;
-}
-
-/* Within its bounds a measurement says how strict the gallery has to be searched. */
-static int calibration_check(struct service_call *call, const struct calibration_use *used,
-			     const struct gallery_info *gallery)
-{
-	if (used->model > 0)
-		return calibration_fail(call, gallery, "has other templates than were measured");
-	if (used->references > 1)
-		return calibration_fail(call, gallery,
-					"has more than twice the references that were measured");
-	if (used->age > 1)
-		return calibration_fail(call, gallery, "was measured more than a year ago");
-	return 0;
-}
-
-/* Searches will be refused before long: whoever reads the log can measure in time. */
-static void calibration_warn(struct service *service, const struct calibration_use *used,
-			     const struct gallery_info *gallery)
-{
-	int64_t now_ns = clock_monotonic_ns(), due_ns = atomic_load(&service->calibration_due_ns);
-
-	if (fmax(used->age, used->references) <= CALIBRATION_WARN || now_ns < due_ns ||
-	    !atomic_compare_exchange_strong(&service->calibration_due_ns, &due_ns,
-					    now_ns + CALIBRATION_REPEAT_NS))
-		return;
-	log_warning("calibration_ends", "gallery=%s age=%.2f references=%.2f", gallery->name,
-		    used->age, used->references);
-}
-
 /* The threshold of the next smaller rate that was extrapolated; 0 for none. */
 static float calibration_beyond(const Biomatch__Node__V1__Measurement *measurement, double fpir)
 {
@@ -141,73 +72,106 @@ bool calibration_threshold(const Biomatch__Node__V1__Measurement *measurement,
 	return *out > 0;
 }
 
-static int calibration_apply(struct service_call *call,
-			     const Biomatch__Node__V1__Measurement *measurement, double fpir,
-			     float *threshold)
+/* Each reference that came after the measurement may be one more stranger: the union bound. */
+static bool calibration_reaches(const Biomatch__Node__V1__Measurement *measurement,
+				const struct policy_purpose *purpose, double fpir,
+				uint64_t references, float *out)
 {
-	if (calibration_threshold(measurement, call->purpose, fpir, threshold))
-		return 0;
-	return call_failf(
-		call, BM_ETARGET, NULL,
-		"this search needs an FPIR of %.3g in gallery %s, where %u probes support "
-		"%.3g; raise the target, or measure with more: biomatch calibrate "
-		"--gallery %s --probes %.0f",
-		fpir, measurement->gallery, measurement->probes,
-		accuracy_least_fpir(measurement->probes), measurement->gallery,
-		ceil(log(1 - ACCURACY_CONFIDENCE) / log1p(-fpir)));
+	if (references > measurement->references)
+		fpir *= (double)measurement->references / (double)references;
+	return measurement->probes >= MEASUREMENT_MIN &&
+	       references <= CALIBRATION_GROWTH * measurement->references &&
+	       calibration_threshold(measurement, purpose, fpir, out);
 }
 
-/* A gallery that was never measured: it may be small enough for the calibration of the pack. */
-static int calibration_of_pack(struct service_call *call, const struct gallery_info *gallery,
-			       double fpir, float *threshold)
+/*
+ * A declined successor takes over once the stored measurement is too old or outgrown, but it lowers
+ * no threshold. Age alone ends nothing, because no door may close after a long stop.
+ */
+static bool calibration_by_measurement(const Biomatch__Node__V1__Measurement *stored,
+				       const struct policy_purpose *purpose, double fpir,
+				       uint64_t references, struct calibration *out)
 {
-	double smallest;
+	const Biomatch__Node__V1__Measurement *used = stored;
+	bool reaches = calibration_reaches(stored, purpose, fpir, references, &out->threshold);
+	float next;
 
-	if (!pack_threshold(call_pack(call), policy_search_fmr(fpir, gallery->encounters),
-			    threshold, &smallest))
-		return 0;
-	return calibration_fail(call, gallery,
-				"was never measured, and is too large for the model pack's "
-				"calibration");
+	if ((!reaches || clock_wall_ms() - stored->measured_ms > CALIBRATION_AGE_MS) &&
+	    stored->successor &&
+	    calibration_reaches(stored->successor, purpose, fpir, references, &next)) {
+		if (!reaches && !calibration_threshold(stored, purpose, fpir, &out->threshold))
+			out->threshold = next;
+		out->threshold = fmaxf(out->threshold, next);
+		used = stored->successor;
+		reaches = true;
+	}
+	calibration_name(used->gallery, "", used->measured_ms, out->id);
+	return reaches;
+}
+
+/* A measurement that is too small for a rate still shows a score that strangers have reached. */
+static void calibration_exceed_strangers(const Biomatch__Node__V1__Measurement *stored,
+					 struct calibration *out)
+{
+	const struct accuracy_strangers strangers = measurement_strangers(stored);
+
+	if (stored->probes && strangers.n && strangers.best[0] >= out->threshold) {
+		out->threshold = nextafterf(strangers.best[0], 2);
+		calibration_name(stored->gallery, "", stored->measured_ms, out->id);
+	}
 }
 
 static int calibration_of_gallery(struct service_call *call, const struct gallery_info *gallery,
-				  double fpir, struct calibration *out)
+				  double rate, unsigned shares, struct calibration *out)
 {
-	Biomatch__Node__V1__Measurement *measurement;
-	struct calibration_use used;
-	int error = measurement_read(call->service, gallery, &call->arena, &measurement);
+	const struct policy_purpose *purpose = call->purpose;
+	const double fpir = rate / shares;
+	Biomatch__Node__V1__Measurement *stored;
+	const int error = measurement_read(call->service, gallery, &call->arena, &stored);
+	struct growth growth;
+	float by_pack;
+	double smallest;
+	const bool has_pack = !pack_threshold(
+		call_pack(call), policy_search_fmr(fpir, gallery->encounters), &by_pack, &smallest);
 
-	*out = (struct calibration){0};
 	if (error)
 		return error;
-	if (!measurement)
-		return calibration_of_pack(call, gallery, fpir, &out->threshold);
-	used = calibration_used(measurement, gallery);
-	error = calibration_check(call, &used, gallery);
-	if (!error)
-		calibration_warn(call->service, &used, gallery);
-	/* Each reference that came later may be one more stranger: the union bound. */
-	if (!error && gallery->encounters > measurement->references)
-		fpir *= (double)measurement->references / (double)gallery->encounters;
-	if (!error)
-		error = calibration_apply(call, measurement, fpir, &out->threshold);
-	calibration_name(measurement->gallery, "", measurement->measured_ms, out->id);
-	return error;
+	growth = growth_of(call->policy->policy, call_pack(call), gallery, stored);
+	if (growth_lacks_own(&growth, purpose))
+		return BM_ETARGET;
+	if (has_pack && !policy_goes_by_gallery(purpose))
+		growth.measurement = NULL;
+	if (growth.measurement &&
+	    calibration_by_measurement(stored, purpose, fpir, gallery->encounters, out))
+		return 0;
+	if (has_pack) {
+		*out = (struct calibration){.threshold = by_pack};
+		if (growth.measurement)
+			calibration_exceed_strangers(stored, out);
+		return 0;
+	}
+	if (!purpose->expected_only && shares <= growth_shares(purpose) &&
+	    growth_gains(&growth, purpose, shares))
+		return remeasure_refuse(call, gallery);
+	return call_failf(call, BM_ETARGET, NULL,
+			  "this search needs an FPIR of %.3g in gallery %s, which has too many "
+			  "references for the pack's calibration, and whose measurement would need "
+			  "%.0f people; raise target_fpir, or send fewer frames or galleries",
+			  fpir, gallery->name, ceil(log(1 - ACCURACY_CONFIDENCE) / log1p(-fpir)));
 }
 
 /* By what was measured on each gallery: with the strictest threshold all hold their part. */
 int calibration_of_search(struct service_call *call, const struct gallery_info *galleries, size_t n,
 			  struct strictness *out)
 {
-	const double each = out->rate / (double)(n * out->attempts);
+	const unsigned shares = (unsigned)(n * out->attempts);
 	struct calibration one;
 	int error = 0;
 
 	for (size_t i = 0; !error && i < n; i++) {
 		if (!galleries[i].set)
 			continue;
-		error = calibration_of_gallery(call, &galleries[i], each, &one);
+		error = calibration_of_gallery(call, &galleries[i], out->rate, shares, &one);
 		if (error || (isfinite(out->threshold) && one.threshold <= out->threshold))
 			continue;
 		out->threshold = one.threshold;

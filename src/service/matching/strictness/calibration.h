@@ -17,21 +17,12 @@ bool calibration_threshold(const Biomatch__Node__V1__Measurement *measurement,
 			   const struct policy_purpose *purpose, double fpir, float *out);
 
 /*
- * Sets the threshold of a search of galleries. One that was never measured is searched by the
- * pack's calibration, as far as that goes. BM_ETARGET, with the command to run, where the gallery
- * has outgrown its measurement, or that is too old, of another model or too small.
+ * Sets the threshold of a search of galleries, each of which has its part of the FPIR. If neither
+ * a gallery's measurement nor the pack's calibration supports that, it returns BM_EMEASURING while
+ * the job is about to mend it, and otherwise BM_ETARGET.
  */
 int calibration_of_search(struct service_call *call, const struct gallery_info *galleries, size_t n,
 			  struct strictness *out) BM_MUST_CHECK;
-
-/* How far a gallery's calibration is used up: searches are refused if one of these exceeds 1. */
-struct calibration_use {
-	bool is_kept; /* else the gallery was never measured, and the rest is 0 */
-	double age, references;
-	double model; /* 1 if other models have made the gallery's templates since */
-};
-int calibration_read_use(struct service *service, const struct gallery_info *gallery,
-			 struct calibration_use *out) BM_MUST_CHECK;
 
 /* As answers and the audit log name what was measured: the gallery, a class or "", and the day. */
 void calibration_name(const char *gallery, const char *class, int64_t measured_ms,

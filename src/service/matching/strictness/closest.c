@@ -2,6 +2,8 @@
 
 #include <math.h>
 
+#include "growth.h"
+
 /* Pairs are listed for the targets up to this one, even if no purpose has such a target yet. */
 #define CLOSEST_LEAST_FPIR 0.05
 /* Some further pairs are listed, since they set the threshold once closer ones are settled. */
@@ -98,14 +100,10 @@ int closest_drop_erased(struct service_call *call, struct gallery_snapshot *snap
 static double closest_largest_target(const struct policy *policy, const char *gallery)
 {
 	double largest = CLOSEST_LEAST_FPIR;
-	size_t n;
-	const struct policy_purpose *purposes = policy_purposes(policy, &n);
+	const struct policy_purpose *purpose = NULL;
 
-	for (size_t i = 0; i < n; i++) {
-		if (policy_goes_by_gallery(&purposes[i]) &&
-		    policy_has_gallery(&purposes[i], gallery))
-			largest = fmax(largest, purposes[i].target_fpir);
-	}
+	while ((purpose = growth_next_user(policy, gallery, purpose)))
+		largest = fmax(largest, purpose->target_fpir);
 	return largest;
 }
 

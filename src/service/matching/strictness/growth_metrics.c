@@ -1,4 +1,4 @@
-/* The metrics that warn before a gallery can no longer be searched. */
+/* The metrics that show the galleries' measurements, and warn of limits that none can raise. */
 #include <math.h>
 
 #include "base/log.h"
@@ -8,7 +8,8 @@
 #include "watch/metrics/scrape.h"
 
 /* This many searched galleries always report their limits. Others do so only while near one. */
-#define GROWTH_GALLERIES 32
+#define GROWTH_GALLERIES      32
+#define GROWTH_METRICS_MEMORY ((size_t)1 << 20)
 
 /* *listed counts the galleries that have such samples. */
 static int growth_write_limits(struct service *service, struct gallery_snapshot *snapshot,
@@ -22,31 +23,54 @@ static int growth_write_limits(struct service *service, struct gallery_snapshot 
 					       service->options.store, snapshot, gallery, &limits);
 
 	policy_unref(policy);
-	if (error || !*calibrated->purpose ||
+	if (error || !(*designed->purpose || *calibrated->purpose) ||
 	    (*listed >= GROWTH_GALLERIES &&
 	     fmax(designed->used, calibrated->used) <= SERVICE_LIMIT_NEAR))
 		return error;
 	if (*designed->purpose)
 		metric_gallery_size_used_ratio(out, gallery->name, designed->purpose,
 					       "gallery_size", designed->used);
-	metric_gallery_size_used_ratio(out, gallery->name, calibrated->purpose, "calibration",
-				       calibrated->used);
+	if (*calibrated->purpose)
+		metric_gallery_size_used_ratio(out, gallery->name, calibrated->purpose,
+					       "calibration", calibrated->used);
 	++*listed;
 	return 0;
 }
 
-static int growth_write_end(struct service *service, const struct gallery_info *gallery,
-			    struct scrape *out)
-{
-	struct schedule_end end;
-	const int error = schedule_find_end(service, gallery, &end);
+/* How far a measurement is used up. Above 1, the job should have replaced it. */
+struct calibration_use {
+	bool is_kept; /* else the gallery was never measured, and the rest is 0 */
+	double age, references;
+	double model; /* 1 if other models have made the gallery's templates since */
+};
 
-	if (error || !end.ms)
-		return error;
-	metric_gallery_calibration_end_seconds(out, gallery->name, (double)end.ms / 1000);
-	if (*end.overdue)
-		metric_gallery_calibration_overdue(out, gallery->name, end.overdue, 1);
-	return 0;
+static int growth_write_measurement(struct service *service, const struct gallery_info *gallery,
+				    struct calibration_use *use, struct scrape *out)
+{
+	struct policy_ref *policy = service_ref_policy(service);
+	const bool is_searched = growth_next_user(policy->policy, gallery->name, NULL);
+	Biomatch__Node__V1__Measurement *stored;
+	struct arena arena;
+	int error;
+
+	policy_unref(policy);
+	*use = (struct calibration_use){0};
+	arena_init(&arena, GROWTH_METRICS_MEMORY);
+	error = measurement_read(service, gallery, &arena, &stored);
+	if (stored)
+		*use = (struct calibration_use){
+			.is_kept = true,
+			.age = (double)(clock_wall_ms() - stored->measured_ms) / CALIBRATION_AGE_MS,
+			.references = (double)gallery->encounters /
+				      fmax(CALIBRATION_GROWTH * (double)stored->references, 1),
+			.model = !measurement_is_of(stored, gallery)};
+	if (stored && is_searched && gallery->encounters && schedule_overdue(stored))
+		metric_gallery_calibration_overdue(out, gallery->name, schedule_overdue(stored), 1);
+	if (stored && measurement_latest(stored)->doubles)
+		metric_gallery_measured_doubles(out, gallery->name,
+						measurement_latest(stored)->doubles);
+	arena_deinit(&arena);
+	return error;
 }
 
 static void growth_write_use(const char *gallery, const struct calibration_use *use,
@@ -78,11 +102,9 @@ static int growth_write_galleries(struct service *service, struct gallery_snapsh
 	int error, unread = 0;
 
 	while (!(error = gallery_list(snapshot, gallery.name, &gallery, 1, &n)) && n) {
-		error = calibration_read_use(service, &gallery, &use);
+		error = growth_write_measurement(service, &gallery, &use, out);
 		if (!error)
 			error = growth_write_limits(service, snapshot, &gallery, &listed, out);
-		if (!error)
-			error = growth_write_end(service, &gallery, out);
 		if (error)
 			unread = error;
 		if (seen++ < SCRAPE_GALLERIES)

@@ -136,15 +136,15 @@ static int measure_add_pair(void *ctx, const struct probing_probe *probe,
 {
 	struct service_call *call = ctx;
 	Biomatch__Node__V1__MeasuredPair pair = BIOMATCH__NODE__V1__MEASURED_PAIR__INIT;
-	int error;
 
+	if (is_suspect)
+		return measure_add_suspect(call, probe, found);
 	pair.subject = (char *)(uintptr_t)probe->subject;
 	pair.encounter = (char *)(uintptr_t)probe->encounter;
 	pair.other = (char *)(uintptr_t)found->subject;
 	pair.other_encounter = (char *)(uintptr_t)found->encounter;
 	pair.score = score;
-	error = closest_add(call, ((struct measure *)call->state)->run.all, &pair);
-	return error || !is_suspect ? error : measure_add_suspect(call, probe, found);
+	return closest_add(call, ((struct measure *)call->state)->run.all, &pair);
 }
 
 /* Whether there is time for another pass. */
@@ -199,9 +199,7 @@ static int measure_add_point(struct service_call *call, double target, float thr
 	if (!measured)
 		return 0;
 	point->fpir = measure_share(call, measure_reached(&m->run.strangers, threshold), probes);
-	point->fpir_without_suspects =
-		measure_share(call, measure_reached(&m->run.others, threshold), probes);
-	return point->fpir && point->fpir_without_suspects ? 0 : BM_ENOMEM;
+	return point->fpir ? 0 : BM_ENOMEM;
 }
 
 /* All are searched for: what that says. */
@@ -249,6 +247,7 @@ static int measure_run(struct service_call *call, struct gallery_snapshot *snaps
 		return error;
 	m->crew = (struct gallery_crew){search_share, call->service->scan};
 	m->run.crew = &m->crew;
+	m->run.store = call->service->options.store;
 	m->run.pack = call_pack(call);
 	m->run.stop = call_should_stop;
 	m->run.found = measure_add_pair;

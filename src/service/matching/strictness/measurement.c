@@ -214,6 +214,12 @@ int measurement_settle(struct gallery_store *store, struct db_txn *txn)
 	return error;
 }
 
+const Biomatch__Node__V1__Measurement *
+measurement_latest(const Biomatch__Node__V1__Measurement *stored)
+{
+	return stored && stored->successor ? stored->successor : stored;
+}
+
 struct accuracy_strangers measurement_strangers(const Biomatch__Node__V1__Measurement *measurement)
 {
 	return (struct accuracy_strangers){

@@ -40,8 +40,7 @@ int measurement_check(struct service_call *call, const Biomatch__Node__V1__Measu
 
 /*
  * The one that is kept of a gallery, in the arena; NULL for none. If this set has none, it may be
- * an earlier model's: a gallery that has needed a measurement must not return to the pack's
- * calibration.
+ * another model's, which makes the job measure this one, too.
  */
 int measurement_read(const struct service *service, const struct gallery_info *gallery,
 		     struct arena *arena, Biomatch__Node__V1__Measurement **out) BM_MUST_CHECK;
@@ -58,6 +57,9 @@ int measurement_write(const struct service *service, struct db_txn *txn, uint32_
 /* After a model has begun or ended: leaves each gallery the measurement of its own templates. */
 int measurement_settle(struct gallery_store *store, struct db_txn *txn) BM_MUST_CHECK;
 
+/* Returns the declined successor of a measurement, or else that one, which may be NULL. */
+const Biomatch__Node__V1__Measurement *
+measurement_latest(const Biomatch__Node__V1__Measurement *stored);
 /* The scores of a complete measurement; they are the message's. */
 struct accuracy_strangers measurement_strangers(const Biomatch__Node__V1__Measurement *measurement);
 

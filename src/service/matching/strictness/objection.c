@@ -80,18 +80,33 @@ static struct objection objection_at_rate(const struct objection_question *q,
 	return objection_compare(q, stored, fpir);
 }
 
-struct objection objection_find(const struct policy *policy,
+/* Until the next measurement, the pack serves a gallery that is small enough. */
+static bool objection_concerns(const struct objection_question *q, const struct pack *pack,
+			       double fpir)
+{
+	float unused;
+
+	return CALIBRATION_GROWTH * q->references > strictness_room(pack, fpir, 1) ||
+	       (policy_goes_by_gallery(q->purpose) && q->fresh->probes >= MEASUREMENT_MIN &&
+		calibration_threshold(q->fresh, q->purpose, fpir, &unused));
+}
+
+struct objection objection_find(const struct policy *policy, const struct pack *pack,
 				const Biomatch__Node__V1__Measurement *stored,
 				const Biomatch__Node__V1__Measurement *fresh, uint64_t references)
 {
 	struct objection_question q = {.fresh = fresh,
 				       .references = MAX(references, fresh->references)};
-	struct objection found = {.reason = fresh->probes < MEASUREMENT_MIN ? OBJECTION_TOO_FEW
-									    : NULL};
+	struct objection found = {0};
 
 	while ((q.purpose = growth_next_user(policy, stored->gallery, q.purpose))) {
-		for (unsigned shares = growth_shares(q.purpose); shares && !found.reason; shares--)
-			found = objection_at_rate(&q, stored, q.purpose->target_fpir / shares);
+		for (unsigned shares = growth_shares(q.purpose); shares && !found.reason;
+		     shares--) {
+			const double fpir = q.purpose->target_fpir / shares;
+
+			if (objection_concerns(&q, pack, fpir))
+				found = objection_at_rate(&q, stored, fpir);
+		}
 	}
 	return found;
 }

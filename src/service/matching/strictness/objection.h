@@ -12,7 +12,7 @@ struct objection {
 };
 
 /* `references` is the size of the gallery at the end of the fresh measurement. */
-struct objection objection_find(const struct policy *policy,
+struct objection objection_find(const struct policy *policy, const struct pack *pack,
 				const Biomatch__Node__V1__Measurement *stored,
 				const Biomatch__Node__V1__Measurement *fresh, uint64_t references);
 

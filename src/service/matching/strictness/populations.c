@@ -325,6 +325,29 @@ static const struct population *populations_next(const struct populations *all, 
 	return one ? one->next : all->first;
 }
 
+static bool populations_corrects(const struct population *one, const struct terms *terms,
+				 const char *gallery, const struct pack *pack)
+{
+	return one->neighbourhood && one->pack == pack &&
+	       (gallery ? !strcmp(gallery, one->gallery.name)
+			: population_concerns(one, terms->purpose));
+}
+
+size_t populations_count_people(const struct terms *terms, const char *gallery,
+				const struct pack *pack)
+{
+	struct populations *all = terms->service->populations;
+	size_t most = 0;
+
+	pthread_mutex_lock(&all->lock);
+	for (const struct population *one = NULL; (one = populations_next(all, gallery, one));) {
+		if (populations_corrects(one, terms, gallery, pack) && one->survey.people > most)
+			most = one->survey.people;
+	}
+	pthread_mutex_unlock(&all->lock);
+	return most;
+}
+
 void populations_find_neighbourhoods(const struct terms *terms, const char *gallery,
 				     struct neighbourhoods *out)
 {
@@ -332,9 +355,7 @@ void populations_find_neighbourhoods(const struct terms *terms, const char *gall
 
 	pthread_mutex_lock(&all->lock);
 	for (const struct population *one = NULL; (one = populations_next(all, gallery, one));) {
-		if (one->neighbourhood && one->pack == out->pack &&
-		    (gallery ? !strcmp(gallery, one->gallery.name)
-			     : population_concerns(one, terms->purpose)))
+		if (populations_corrects(one, terms, gallery, out->pack))
 			neighbourhoods_add(out, one->neighbourhood);
 	}
 	pthread_mutex_unlock(&all->lock);

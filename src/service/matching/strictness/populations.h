@@ -22,6 +22,9 @@ void populations_see(struct service_call *call, const struct probe *reference);
 /* Adds the samples that correct the scores in a gallery; NULL for a reference that was brought. */
 void populations_find_neighbourhoods(const struct terms *terms, const char *gallery,
 				     struct neighbourhoods *out);
+/* Returns the people in the largest of these samples by a pack, or 0 if there is none. */
+size_t populations_count_people(const struct terms *terms, const char *gallery,
+				const struct pack *pack);
 /* Raises the thresholds of a comparison to what the strictest of its populations needs. */
 void populations_calibrate(const struct terms *terms, struct strictness *how);
 /* Adds a gallery's surveys to the response. */

@@ -32,7 +32,8 @@ static int probing_load_scores(struct probing *m, ProtobufCBinaryData from,
 
 int probing_prepare(struct probing *m)
 {
-	return probing_load_scores(m, m->all->strangers, &m->strangers) ?: probing_load_scores(m, m->all->others, &m->others) ?: probing_load_scores(m, m->all->mates, &m->mates);
+	return probing_load_scores(m, m->all->strangers, &m->strangers)
+		       ?: probing_load_scores(m, m->all->mates, &m->mates);
 }
 
 void probing_begin(struct probing *m)
@@ -188,41 +189,59 @@ static struct gallery_search probing_search(const struct probing *m, struct prob
 	};
 }
 
+/* A pair counts once: for the one of the two who comes first in the order of the probes. */
+static int probing_count_double(struct probing *m, struct db_txn *txn, const char *one,
+				const char *other)
+{
+	uint8_t owners[2][REQUESTS_OWNER_LEN];
+	const int error =
+		gallery_owner(m->store, txn, m->gallery.name, one, owners[0])
+			?: gallery_owner(m->store, txn, m->gallery.name, other, owners[1]);
+
+	m->all->doubles += !error && memcmp(owners[0], owners[1], REQUESTS_OWNER_LEN) < 0;
+	return error;
+}
+
 /*
  * Candidates come by their scores, not by what these are worth. What a full list leaves out is
  * worth no more than its last score, so that counts as found where nothing better was: an error is
- * on the strict side.
+ * on the strict side. A list that is full of suspects says nothing about strangers.
  */
-static int probing_keep(struct probing *m, const struct probing_probe *probe,
+static int probing_keep(struct probing *m, struct db_txn *txn, const struct probing_probe *probe,
 			const struct gallery_result *result)
 {
+	const struct gallery_candidate *closest = NULL, *suspect = NULL;
 	const float alike = m->pack->band_mate;
-	const struct gallery_candidate *closest = NULL;
-	float best = m->pack->band_stranger, other = best, most = 0;
+	float best = m->pack->band_stranger, most = 0;
+	int error = 0;
 
 	if (result->n == PROBING_STRANGERS)
-		best = other = fmaxf(best, result->candidates[result->n - 1].score);
-	for (size_t i = 0; i < result->n; i++) {
+		best = fmaxf(best, result->candidates[result->n - 1].score);
+	for (size_t i = 0; !error && i < result->n; i++) {
 		const struct gallery_candidate *found = &result->candidates[i];
 		const float worth = found->score - pack_margin(m->pack, probe->recognisability,
 							       found->recognisability);
 
-		best = fmaxf(best, worth);
-		if (worth < alike)
-			other = fmaxf(other, worth);
-		if (!closest || worth > most) {
+		if (worth >= alike) {
+			suspect = suspect ?: found;
+			error = probing_count_double(m, txn, probe->subject, found->subject);
+		} else if (!closest || worth > most) {
 			closest = found;
 			most = worth;
 		}
 	}
+	m->compared += result->compared;
+	if (!error && suspect && m->found)
+		error = m->found(m->ctx, probe, suspect, suspect->score, true);
+	best = fmaxf(best, most);
+	if (error || best >= alike)
+		return error;
 	m->strangers.best[m->strangers.n++] = best;
-	m->others.best[m->others.n++] = other;
 	if (probe->has_mate)
 		m->mates.best[m->mates.n++] = probe->mate;
-	m->compared += result->compared;
 	if (!m->found || !closest || best <= m->pack->band_stranger)
 		return 0;
-	return m->found(m->ctx, probe, closest, best, most >= alike);
+	return m->found(m->ctx, probe, closest, best, false);
 }
 
 static int probing_run(struct probing *m, struct gallery_snapshot *snapshot,
@@ -244,7 +263,8 @@ static int probing_run(struct probing *m, struct gallery_snapshot *snapshot,
 	for (size_t i = 0; !error && i < pass->n; i++) {
 		error = pass->searches[i].error;
 		if (!error)
-			error = probing_keep(m, &pass->probes[i], &pass->searches[i].result);
+			error = probing_keep(m, gallery_snapshot_txn(snapshot), &pass->probes[i],
+					     &pass->searches[i].result);
 	}
 	if (m->strangers.n == m->all->wanted)
 		m->all->complete = true;
@@ -284,7 +304,6 @@ void probing_conclude(struct probing *m)
 	struct accuracy_beyond one;
 
 	qsort(m->strangers.best, m->strangers.n, sizeof(float), probing_by_score);
-	qsort(m->others.best, m->others.n, sizeof(float), probing_by_score);
 	qsort(m->mates.best, m->mates.n, sizeof(float), probing_by_score);
 	for (int i = 0; i < MEASUREMENT_BEYOND; i++) {
 		/* The last one is at the limit, which rounding must not pass. */
@@ -305,8 +324,8 @@ void probing_store(struct probing *m)
 
 	m->all->probes = (uint32_t)m->strangers.n;
 	m->all->strangers =
-		probing_pack(&m->strangers, complete ? m->strangers.n / 2 + 1 : m->strangers.n);
-	m->all->others = probing_pack(&m->others, complete ? 0 : m->others.n);
+		probing_pack(&m->strangers,
+			     complete && m->strangers.n ? m->strangers.n / 2 + 1 : m->strangers.n);
 	m->all->mates = probing_pack(&m->mates, complete ? 0 : m->mates.n);
 	if (complete) {
 		bytes_wipe(m->after, sizeof(m->after));

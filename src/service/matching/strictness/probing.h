@@ -2,7 +2,8 @@
  * The searches of a measurement, for MeasureGallery and for the job that measures again. A
  * reference of one person after the other is the probe, in the order of their pseudonyms, which is
  * as good as drawn by lot. All that is enrolled of the person is left out, so whoever is found is a
- * stranger. The scores of the person's other encounters are known without a search.
+ * stranger, or a suspect: somebody who scores like the same person. Suspects are counted, and set
+ * no threshold. The scores of the person's other encounters are known without a search.
  */
 #ifndef SERVICE_STRICTNESS_PROBING_H
 #define SERVICE_STRICTNESS_PROBING_H
@@ -25,17 +26,17 @@ struct probing_probe {
 struct probing {
 	Biomatch__Node__V1__Measurement *all;
 	struct arena *arena;
+	const struct gallery_store *store;
 	const struct pack *pack;
 	struct gallery_info gallery;     /* as the snapshot of the next pass has it */
 	const struct gallery_crew *crew; /* may be NULL */
 	bool (*stop)(void *ctx);
-	/* May be NULL. It gets a probe's closest stranger. A suspect scores like the same person.
-	 */
+	/* May be NULL. It gets a probe's closest suspect, and its closest stranger. */
 	int (*found)(void *ctx, const struct probing_probe *probe,
 		     const struct gallery_candidate *stranger, float score, bool is_suspect);
 	void *ctx;
 
-	struct probing_scores strangers, others, mates;
+	struct probing_scores strangers, mates;
 	float beyond[MEASUREMENT_BEYOND];
 	char after[GALLERY_SUBJECT_MAX + 1];
 	uint64_t compared;

@@ -1,9 +1,9 @@
 #include "remeasure.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/clock.h"
-#include "growth.h"
 #include "schedule.h"
 #include "store/gallery/changed.h"
 #include "store/gallery/models.h"
@@ -13,6 +13,8 @@
 #define REMEASURE_SLICE_NS (200 * CLOCK_NS_PER_MS)
 /* The job uses one part in this many of a processor. */
 #define REMEASURE_PACE 4
+/* It does not rest for this long after a call had to wait. */
+#define REMEASURE_HURRY_NS (5 * CLOCK_NS_PER_SEC)
 /* After a failed measurement, its gallery rests this many times as long as the searches took. */
 #define REMEASURE_BACK_OFF 100
 #define REMEASURE_MEMORY   ((size_t)1 << 20)
@@ -37,6 +39,9 @@ struct remeasure {
 	struct remeasure_run *run;                     /* NULL for none */
 	struct remeasure_fault faults[JOB_MAX_FAULTS]; /* by the set's number */
 	struct gallery_info place;                     /* the set that was looked at last */
+	/* Calls use these two. */
+	_Atomic int64_t hurry_until_ns;
+	_Atomic uint64_t progress; /* the run's set times 256, plus its progress in per cent */
 };
 
 /* The state of one step. */
@@ -46,6 +51,7 @@ struct remeasure_turn {
 	const struct policy *policy;
 	int64_t until_ns;
 	bool has_continued; /* the run's gallery is still there, and due */
+	bool hurries;
 };
 
 static void remeasure_forget(struct remeasure *all)
@@ -55,6 +61,7 @@ static void remeasure_forget(struct remeasure *all)
 	arena_deinit(&all->run->arena);
 	bytes_discard(all->run, sizeof(*all->run));
 	all->run = NULL;
+	all->progress = 0;
 }
 
 static bool remeasure_stops(void *ctx)
@@ -63,8 +70,7 @@ static bool remeasure_stops(void *ctx)
 }
 
 static int remeasure_begin(struct remeasure *all, const struct remeasure_turn *turn,
-			   const struct gallery_info *gallery,
-			   const Biomatch__Node__V1__Measurement *stored)
+			   const struct schedule_entry *due)
 {
 	struct remeasure_run *run = all->run = calloc(1, sizeof(*run));
 
@@ -72,13 +78,14 @@ static int remeasure_begin(struct remeasure *all, const struct remeasure_turn *t
 		return BM_ENOMEM;
 	arena_init(&run->arena, REMEASURE_MEMORY);
 	biomatch__node__v1__measurement__init(&run->fresh);
-	run->fresh.wanted = growth_plan(turn->policy, stored).probes;
-	run->mark = successor_mark(stored);
+	/* A second model searches for as many people as the first. */
+	run->fresh.wanted = MAX(growth_probes(&due->growth), due->stored ? due->stored->wanted : 0);
+	run->mark = successor_mark(due->stored);
 	run->probing = (struct probing){.all = &run->fresh,
 					.arena = &run->arena,
-					.pack = gallery->is_staged ? turn->service->options.staged
-								   : service_pack(turn->service),
-					.gallery = *gallery,
+					.store = turn->service->options.store,
+					.pack = due->growth.pack,
+					.gallery = *due->growth.set,
 					.stop = remeasure_stops,
 					.ctx = (void *)(uintptr_t)turn->step->stop};
 	probing_begin(&run->probing);
@@ -115,25 +122,29 @@ static int remeasure_pass(struct service *service, struct remeasure_run *run)
 
 /* Begins or continues the run. It makes at least one pass, unless the run is complete. */
 static int remeasure_search(struct remeasure *all, const struct remeasure_turn *turn,
-			    const struct gallery_info *gallery,
-			    const Biomatch__Node__V1__Measurement *stored)
+			    const struct schedule_entry *due)
 {
-	int error = all->run ? 0 : remeasure_begin(all, turn, gallery, stored);
+	const struct gallery_info *set = due->growth.set;
+	int error = all->run ? 0 : remeasure_begin(all, turn, due);
 
 	while (!error && !all->run->fresh.complete) {
+		const uint64_t people = MAX(MIN(all->run->fresh.wanted, set->subjects), 1);
+
 		error = remeasure_pass(turn->service, all->run);
+		all->progress = (uint64_t)set->set << 8 |
+				MIN(100 * all->run->probing.strangers.n / people, 100);
 		if (clock_monotonic_ns() >= turn->until_ns)
 			break;
 	}
 	return error;
 }
 
-static int remeasure_advance(struct remeasure_turn *turn, const struct gallery_info *gallery,
-			     const Biomatch__Node__V1__Measurement *stored)
+static int remeasure_advance(struct remeasure_turn *turn, const struct schedule_entry *due)
 {
+	const struct gallery_info *gallery = due->growth.set;
 	struct remeasure *all = turn->service->remeasure;
 	struct remeasure_fault *fault = &all->faults[gallery->set % JOB_MAX_FAULTS];
-	const uint64_t mark = successor_mark(stored);
+	const uint64_t mark = successor_mark(due->stored);
 	int error;
 
 	/* A failure is reported until the next attempt begins. */
@@ -144,7 +155,7 @@ static int remeasure_advance(struct remeasure_turn *turn, const struct gallery_i
 		return 0;
 	*fault = (struct remeasure_fault){.mark = mark};
 	turn->has_continued = true;
-	error = remeasure_search(all, turn, gallery, stored);
+	error = remeasure_search(all, turn, due);
 	if (error && error != BM_ECANCELLED && all->run) {
 		fault->error = error;
 		fault->until_ns = clock_monotonic_ns() + REMEASURE_BACK_OFF * all->run->spent_ns;
@@ -154,7 +165,7 @@ static int remeasure_advance(struct remeasure_turn *turn, const struct gallery_i
 	if (error || !all->run->fresh.complete)
 		return error;
 	/* If only the write fails, the result waits for the next step. */
-	error = successor_offer(turn->service, turn->policy, &all->run->probing, stored);
+	error = successor_offer(turn->service, turn->policy, &all->run->probing, due->stored);
 	if (!error)
 		remeasure_forget(all);
 	return error;
@@ -163,7 +174,7 @@ static int remeasure_advance(struct remeasure_turn *turn, const struct gallery_i
 static int remeasure_visit(struct remeasure_turn *turn, const struct gallery_info *gallery)
 {
 	const struct remeasure_run *run = turn->service->remeasure->run;
-	Biomatch__Node__V1__Measurement *due;
+	struct schedule_entry due;
 	struct arena arena;
 	int error;
 
@@ -173,22 +184,24 @@ static int remeasure_visit(struct remeasure_turn *turn, const struct gallery_inf
 		return 0;
 	}
 	arena_init(&arena, REMEASURE_MEMORY);
-	error = schedule_read_due(turn->service, turn->policy, gallery, &arena, &due);
-	if (!error && due)
-		error = remeasure_advance(turn, gallery, due);
+	error = schedule_read(turn->service, turn->policy, gallery, &arena, &due);
+	turn->hurries |= due.need == GROWTH_NOW && !gallery->is_staged;
+	if (!error && due.need)
+		error = remeasure_advance(turn, &due);
 	arena_deinit(&arena);
 	return error;
 }
 
 /*
- * Time makes a measurement due, and weeks before its end. So a step looks at a few galleries in
- * turn. It looks at all of them if it has to find a run's gallery, or one in which it has failed.
+ * A measurement is due long before it is needed. So a step looks at a few galleries in turn. It
+ * looks at all of them to find a run's gallery, one in which it has failed, or one that is awaited.
  * No snapshot stays open while the job waits for the writer.
  */
 static int remeasure_visit_some(struct remeasure_turn *turn)
 {
 	struct remeasure *all = turn->service->remeasure;
-	size_t left = all->run || turn->step->is_retry ? SIZE_MAX : 2 * CHANGED_IN_TURN;
+	size_t left =
+		all->run || turn->step->is_retry || turn->hurries ? SIZE_MAX : 2 * CHANGED_IN_TURN;
 	struct gallery_info gallery = {0};
 	struct gallery_snapshot *snapshot;
 	size_t n = 1;
@@ -221,17 +234,22 @@ static int remeasure_step(struct job_step *step)
 {
 	struct service *service = step->ctx;
 	struct policy_ref *policy = service_ref_policy(service);
+	struct remeasure *all = service->remeasure;
+	const int64_t now_ns = clock_monotonic_ns(), began_ns = clock_thread_ns();
 	struct remeasure_turn turn = {.service = service,
 				      .step = step,
 				      .policy = policy->policy,
-				      .until_ns = clock_monotonic_ns() + REMEASURE_SLICE_NS};
-	const int64_t began_ns = clock_thread_ns();
+				      .until_ns = now_ns + REMEASURE_SLICE_NS,
+				      .hurries = now_ns < all->hurry_until_ns};
 	const int error = remeasure_may_run(service) ? remeasure_visit_some(&turn) : 0;
 
 	if (!error && !turn.has_continued)
-		remeasure_forget(service->remeasure);
+		remeasure_forget(all);
 	policy_unref(policy);
-	step->rest_ms = REMEASURE_PACE * (clock_thread_ns() - began_ns) / CLOCK_NS_PER_MS;
+	step->more = !error && turn.hurries && all->run && !all->run->fresh.complete;
+	step->rest_ms = turn.hurries
+				? 0
+				: REMEASURE_PACE * (clock_thread_ns() - began_ns) / CLOCK_NS_PER_MS;
 	return error;
 }
 
@@ -257,6 +275,17 @@ const struct job remeasure_job = {
 	.backlog = remeasure_backlog,
 	.step = remeasure_step,
 };
+
+int remeasure_refuse(struct service_call *call, const struct gallery_info *set)
+{
+	struct remeasure *all = call->service->remeasure;
+	const uint64_t progress = all->progress;
+
+	all->hurry_until_ns = clock_monotonic_ns() + REMEASURE_HURRY_NS;
+	jobs_wake(call->service->jobs, &remeasure_job);
+	return call_failf(call, BM_EMEASURING, NULL, "gallery %s, %u %% done", set->name,
+			  progress >> 8 == set->set ? (unsigned)(progress & 0xff) : 0);
+}
 
 int remeasure_open(struct service *service)
 {

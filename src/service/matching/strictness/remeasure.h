@@ -1,15 +1,18 @@
 /*
- * The job that measures galleries again, one at a time. Its progress is only in memory. Every
+ * The job that measures galleries, one at a time. Its progress is only in memory. Every
  * daemon that may write runs it, and the first result is stored (successor.h).
  */
 #ifndef SERVICE_STRICTNESS_REMEASURE_H
 #define SERVICE_STRICTNESS_REMEASURE_H
 
-#include "service/core/state.h"
+#include "service/core/call.h"
+#include "store/gallery/gallery.h"
 
 extern const struct job remeasure_job;
 
 int remeasure_open(struct service *service) BM_MUST_CHECK;
 void remeasure_close(struct service *service);
+/* Any thread: fails a call that has to wait for a set's measurement, and hurries the job. */
+int remeasure_refuse(struct service_call *call, const struct gallery_info *set);
 
 #endif

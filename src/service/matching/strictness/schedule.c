@@ -1,22 +1,15 @@
 #include "schedule.h"
 
-#include <stdio.h>
-
 #include "base/steady.h"
 #include "calibration.h"
-#include "growth.h"
 #include "service/core/packs.h"
-#include "watch/alerts/ends.h"
+#include "store/gallery/models.h"
 
 /* These two are counted back from the end of a measurement. */
 #define SCHEDULE_DUE_MS  (60 * CLOCK_DAY_MS)
 #define SCHEDULE_LATE_MS (50 * CLOCK_DAY_MS)
-/* The job waits this long after it has declined a result. */
+/* After so long, the job repeats a measurement that it has declined, or that has found doubles. */
 #define SCHEDULE_RETRY_MS (7 * CLOCK_DAY_MS)
-/* A gallery is due at this share of its limit. BiomatchGalleryOutgrows fires at 0.8. */
-#define SCHEDULE_FULL 0.7
-/* A small gallery can be that full from the start. It waits for this share of its headroom. */
-#define SCHEDULE_GROWN 0.25
 /* A second model is measured once it has this share of the references. */
 #define SCHEDULE_CONVERTED 0.75
 #define SCHEDULE_MEMORY    ((size_t)1 << 20)
@@ -30,28 +23,8 @@ bool schedule_is_needed(struct service *service)
 	return is_needed;
 }
 
-static int schedule_read_used(const struct service *service, const struct policy *policy,
-			      const struct gallery_info *gallery, struct arena *arena,
-			      Biomatch__Node__V1__Measurement **out)
-{
-	*out = NULL;
-	return growth_next_user(policy, gallery->name, NULL)
-		       ? measurement_read(service, gallery, arena, out)
-		       : 0;
-}
-
-static bool schedule_has_grown(const struct policy *policy, const struct gallery_info *gallery,
-			       const Biomatch__Node__V1__Measurement *stored)
-{
-	const double limit = (double)growth_plan(policy, stored).references;
-	const double then = (double)stored->references, now = (double)gallery->encounters;
-
-	return now >= SCHEDULE_FULL * limit && now - then > SCHEDULE_GROWN * (limit - then);
-}
-
-/* Searches end by the likely time, so the job goes by that, also while the clock is doubted. */
-static bool schedule_is_due(const struct policy *policy, const struct gallery_info *gallery,
-			    const Biomatch__Node__V1__Measurement *stored)
+/* The job goes by the likely time, also while the clock is doubted. */
+static bool schedule_is_old(const Biomatch__Node__V1__Measurement *stored)
 {
 	const int64_t last_ms = *stored->declined ? stored->declined_ms : stored->measured_ms;
 	const int64_t since_ms = clock_wall_ms() - last_ms;
@@ -60,24 +33,29 @@ static bool schedule_is_due(const struct policy *policy, const struct gallery_in
 	if (since_ms < -CLOCK_DAY_MS)
 		return clock_latest_ms() - clock_earliest_ms() < CLOCK_DAY_MS &&
 		       !steady_is_outvoted();
-	if (*stored->declined)
+	if (*stored->declined || stored->doubles)
 		return since_ms >= SCHEDULE_RETRY_MS;
-	return since_ms >= CALIBRATION_AGE_MS - SCHEDULE_DUE_MS ||
-	       schedule_has_grown(policy, gallery, stored);
+	return since_ms >= CALIBRATION_AGE_MS - SCHEDULE_DUE_MS;
 }
 
-int schedule_read_due(const struct service *service, const struct policy *policy,
-		      const struct gallery_info *gallery, struct arena *arena,
-		      Biomatch__Node__V1__Measurement **out)
+int schedule_read(struct service *service, const struct policy *policy,
+		  const struct gallery_info *set, struct arena *arena, struct schedule_entry *out)
 {
-	const int error = schedule_read_used(service, policy, gallery, arena, out);
+	const struct pack *pack = set->is_staged ? service->options.staged : service_pack(service);
+	int error;
 
-	if (error || !*out)
+	*out = (struct schedule_entry){0};
+	if (!growth_next_user(policy, set->name, NULL) || !models_fit(pack, set))
+		return 0;
+	error = measurement_read(service, set, arena, &out->stored);
+	if (error)
 		return error;
-	/* A second model follows the first. A model that is in use unmeasured needs a person. */
-	if (measurement_is_of(*out, gallery) ? !schedule_is_due(policy, gallery, *out)
-					     : !gallery->is_staged)
-		*out = NULL;
+	out->growth = growth_of(policy, pack, set, out->stored);
+	out->need = growth_find_need(&out->growth);
+	/* A gallery that one model has measured is measured by the next one, too. */
+	if (!out->need && out->stored && set->encounters &&
+	    (out->growth.has_other || schedule_is_old(out->stored)))
+		out->need = GROWTH_SOON;
 	return 0;
 }
 
@@ -107,7 +85,7 @@ int schedule_next_set(struct service *service, struct gallery_snapshot *snapshot
 
 uint64_t schedule_count_due(struct service *service)
 {
-	Biomatch__Node__V1__Measurement *due;
+	struct schedule_entry entry;
 	struct gallery_snapshot *snapshot;
 	struct gallery_info gallery = {0};
 	struct policy_ref *policy;
@@ -121,7 +99,8 @@ uint64_t schedule_count_due(struct service *service)
 	policy = service_ref_policy(service);
 	while (!schedule_next_set(service, snapshot, &gallery, &n) && n) {
 		arena_init(&arena, SCHEDULE_MEMORY);
-		count += !schedule_read_due(service, policy->policy, &gallery, &arena, &due) && due;
+		count += !schedule_read(service, policy->policy, &gallery, &arena, &entry) &&
+			 entry.need;
 		arena_deinit(&arena);
 	}
 	policy_unref(policy);
@@ -129,45 +108,11 @@ uint64_t schedule_count_due(struct service *service)
 	return count;
 }
 
-int schedule_find_end(struct service *service, const struct gallery_info *gallery,
-		      struct schedule_end *out)
+const char *schedule_overdue(const Biomatch__Node__V1__Measurement *stored)
 {
-	struct policy_ref *policy = service_ref_policy(service);
-	Biomatch__Node__V1__Measurement *stored;
-	struct arena arena;
-	int error;
-
-	*out = (struct schedule_end){0};
-	arena_init(&arena, SCHEDULE_MEMORY);
-	error = schedule_read_used(service, policy->policy, gallery, &arena, &stored);
-	if (!error && stored) {
-		out->ms = stored->measured_ms + CALIBRATION_AGE_MS;
-		if (*stored->declined || out->ms - clock_wall_ms() < SCHEDULE_LATE_MS)
-			snprintf(out->overdue, sizeof(out->overdue), "%s",
-				 *stored->declined ? stored->declined : "late");
-	}
-	arena_deinit(&arena);
-	policy_unref(policy);
-	return error;
-}
-
-/* The job's step reports the records that cannot be read. */
-void schedule_list_ends(struct service *service, struct ends *list)
-{
-	struct gallery_snapshot *snapshot;
-	struct schedule_end end;
-	struct gallery_info gallery = {0};
-	size_t n;
-
-	if (!schedule_is_needed(service) ||
-	    gallery_snapshot_open(service->options.store, &snapshot))
-		return;
-	while (!gallery_list(snapshot, gallery.name, &gallery, 1, &n) && n) {
-		if (!schedule_find_end(service, &gallery, &end))
-			ends_add(list, &(struct ends_thing){.what = ENDS_MEASUREMENT,
-							    .group = gallery.name,
-							    .name = gallery.name,
-							    .ends_ms = end.ms});
-	}
-	gallery_snapshot_close(snapshot);
+	if (*stored->declined)
+		return stored->declined;
+	return clock_wall_ms() - stored->measured_ms > CALIBRATION_AGE_MS - SCHEDULE_LATE_MS
+		       ? "late"
+		       : NULL;
 }

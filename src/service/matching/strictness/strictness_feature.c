@@ -3,13 +3,12 @@
  *
  * Page: docs/accuracy.md
  * Tests: loopback/measure_test loopback/survey_test e2e/strictness_test e2e/neighbours_test
- *        e2e/remeasure_test
+ *        e2e/remeasure_test e2e/self_measure_test e2e/small_gallery_test
  */
 #include "growth.h"
 #include "populations.h"
 #include "remeasure.h"
 #include "saved_survey.h"
-#include "schedule.h"
 #include "service/core/feature.h"
 
 extern const struct rpc keep_calibration_rpc, measure_gallery_rpc;
@@ -43,6 +42,5 @@ const struct feature strictness_feature = {
 	.open = strictness_open,
 	.close = strictness_close,
 	.claim_settled = populations_note,
-	.list_ends = schedule_list_ends,
 	.write_metrics = strictness_write_metrics,
 };

@@ -18,6 +18,8 @@ struct successor {
 
 uint64_t successor_mark(const Biomatch__Node__V1__Measurement *stored)
 {
+	if (!stored)
+		return 0;
 	const uint64_t parts[] = {(uint64_t)stored->measured_ms, (uint64_t)stored->declined_ms,
 				  stored->references,
 				  bytes_checksum(stored->strangers.data, stored->strangers.len)};
@@ -49,14 +51,16 @@ static int successor_audit(const struct successor *one, struct db_txn *txn,
 static int successor_write(const struct successor *one, struct db_txn *txn,
 			   Biomatch__Node__V1__Measurement *stored)
 {
-	const bool is_renewal = measurement_is_of(stored, &one->fresh->gallery);
+	const bool is_renewal = stored && measurement_is_of(stored, &one->fresh->gallery);
 	Biomatch__Node__V1__Measurement next =
 		one->objection.reason && is_renewal ? *stored : *one->fresh->all;
 
 	if (one->objection.reason) {
 		next.declined = (char *)(uintptr_t)one->objection.reason;
 		next.declined_ms = clock_wall_ms();
+		next.successor = is_renewal ? one->fresh->all : NULL;
 	} else if (is_renewal) {
+		stored->successor = NULL;
 		next.baseline = stored->baseline ?: stored;
 	}
 	return measurement_write(one->service, txn, one->fresh->gallery.id, &next)
@@ -73,7 +77,7 @@ static int successor_apply(struct writer_job *write, struct gallery_store *store
 
 	arena_init(&arena, SUCCESSOR_MEMORY);
 	error = measurement_read_in(store, txn, &one->fresh->gallery, &arena, &stored);
-	one->is_first = !error && stored && successor_mark(stored) == successor_mark(one->stored);
+	one->is_first = !error && successor_mark(stored) == successor_mark(one->stored);
 	if (one->is_first)
 		error = successor_write(one, txn, stored);
 	arena_deinit(&arena);
@@ -99,7 +103,7 @@ int successor_offer(const struct service *service, const struct policy *policy,
 	/* Two models' thresholds cannot be compared, so a model's first result meets only itself.
 	 */
 	const Biomatch__Node__V1__Measurement *former =
-		measurement_is_of(stored, &fresh->gallery) ? stored : fresh->all;
+		stored && measurement_is_of(stored, &fresh->gallery) ? stored : fresh->all;
 	struct successor one = {
 		.write = {.apply = successor_apply,
 			  .kind = WRITER_BULK,
@@ -108,11 +112,12 @@ int successor_offer(const struct service *service, const struct policy *policy,
 		.service = service,
 		.fresh = fresh,
 		.stored = stored,
-		.objection = objection_find(policy, former, fresh->all, fresh->gallery.encounters),
+		.objection = objection_find(policy, fresh->pack, former, fresh->all,
+					    fresh->gallery.encounters),
 	};
 	const int error = writer_run(service->options.writer, &one.write);
 
 	if (!error && one.is_first)
-		successor_log(stored->gallery, &one.objection);
+		successor_log(fresh->all->gallery, &one.objection);
 	return error == BM_ENOGALLERY || error == BM_EMODEL ? 0 : error;
 }

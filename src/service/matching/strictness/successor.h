@@ -4,7 +4,8 @@
 
 #include "probing.h"
 
-/* Returns a number that changes when a stored measurement is replaced or gets a note. */
+/* Returns a number that changes when a stored measurement is replaced or gets a note.
+ * NULL stands for none, here and below. */
 uint64_t successor_mark(const Biomatch__Node__V1__Measurement *stored);
 /*
  * Replaces the stored measurement by a concluded one, or notes in it why not (objection.h). It

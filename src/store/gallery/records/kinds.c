@@ -84,6 +84,8 @@ static const struct kind kinds[] = {
 	       PEOPLE,    WITH_LAST,      WITH_ALL,       FOLLOWS, WITH_ALL,       NONE,  MESSAGE, IF_NAMED, YES,   STAYS),
 	ITEM("two ids of one person", "linked-ids/" KIND_PAIR, MESSAGE(linked_ids), "linked_ids",
 	       PEOPLE,    WITH_LAST,      WITH_ALL,       FOLLOWS, WITH_ALL,       NONE,  MESSAGE, OPTIONAL, YES,   STAYS),
+	ITEM("near miss of a search for duplicates", "near-miss/" KIND_PAIR, MESSAGE(case), NULL,
+	       PEOPLE,    WITH_LAST,      WITH_ALL,       FOLLOWS, WITH_ALL,       NONE,  NO,      OPTIONAL, YES,   STAYS),
 	ITEM("renewal", "renewal/" KIND_GALLERY "/" KIND_SUBJECT, MESSAGE(renewal), "renewal",
 	       PERSON,    WITH_ENCOUNTER, WITH_ENCOUNTER, FOLLOWS, WITH_ENCOUNTER, NONE,  MESSAGE, YES,      YES,   STAYS),
 	ITEM("place on a list", "expected-on/" KIND_LIST "/" KIND_SUBJECT, NULL, NULL,

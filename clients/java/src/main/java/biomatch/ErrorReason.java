@@ -218,6 +218,8 @@ public enum ErrorReason {
    * references.
    */
   TARGET_UNSUPPORTED,
+  /** UNAVAILABLE: the gallery has grown, and the service is measuring it. */
+  GALLERY_MEASURING,
   /** FAILED_PRECONDITION: another node could not follow this change. */
   NODE_UNPREPARED,
   /**
