@@ -228,8 +228,10 @@
 #                    VerifyDocument open cases only with morphs. After an adverse finding in a case of Verify, the
 #                    subject is referred at every gate for refer_for. A clear attack or used-up attempts do the same
 #                    until an officer decides. If the pictures are unattended, refer_for is 7 days, unless attempts are
-#                    counted at each_endpoint. See docs/officers.md#set-up-cases. Default: none. For verify, compare,
-#                    enrol, verify_document and update.
+#                    counted at each_endpoint. second_officer lists the kinds on which two officers must agree. It is
+#                    [duplicate], unless the officers' purpose has office_of_one; [] means none. See
+#                    docs/officers.md#set-up-cases. Default: none. For verify, compare, enrol, verify_document and
+#                    update.
 #   proxied          true: several gates call under one certificate, as behind a proxy that terminates TLS. A call of
 #                    this purpose then cancels no other traveller's verdict, so each gate itself must check that its
 #                    traveller is still inside. Default: false. For verify, identify and walk.

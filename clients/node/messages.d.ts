@@ -936,6 +936,13 @@ export interface DecideCaseRequest {
    * another one by now, the call fails with CASE_CHANGED.
    */
   revision?: number | null | undefined;
+  /**
+   * With SAME about a pair: the id to bar, which is the case's subject or its candidate. If it is empty, the id
+   * with the later first picture is barred. If the dates are unknown or equal, the call then fails with
+   * FIELD_MISSING.
+   */
+  barred_id?: string | null | undefined;
+  barredId?: string | null | undefined;
   /** From FinishSignIn, if the officer has signed in with the provider. */
   session?: string | null | undefined;
 }
@@ -965,6 +972,9 @@ export interface ReviewCaseRequest {
    * review, the call fails with CASE_CHANGED. With 0, the review replaces whatever finding the case has.
    */
   revision?: number | null | undefined;
+  /** As in DecideCase. If it is empty, a review that confirms SAME keeps the barred id. */
+  barred_id?: string | null | undefined;
+  barredId?: string | null | undefined;
   /** From FinishSignIn, if the officer has signed in with the provider. */
   session?: string | null | undefined;
 }
@@ -3085,6 +3095,11 @@ export interface CaseOpinion {
   note: string;
   /** Whether it is a senior's review of the decision. */
   is_review: boolean;
+  /**
+   * With SAME about a pair: the officer would bar the case's candidate, and not its subject. It is hidden like the
+   * finding.
+   */
+  bars_candidate: boolean;
 }
 
 /** Something that stops a person at every endpoint: a finding, a suspicion, an undecided write or a reservation. */
@@ -3186,6 +3201,18 @@ export interface SetAside {
   gallery: string;
   /** The encounter. */
   encounter_id: string;
+}
+
+/** For the service alone: a picture that was in use when a verdict let a face in. */
+export interface FormerPicture {
+  /** The case's gallery, or one that shares its ids. */
+  gallery: string;
+  /** The encounter. */
+  encounter_id: string;
+  /** When the picture was enrolled, in milliseconds since 1970. */
+  enrolled_ms: string;
+  /** When it was to expire, likewise. */
+  expires_ms: string;
 }
 
 /** A decision that an officer makes. */
@@ -3348,16 +3375,23 @@ export interface Case {
    * one on file, and none of the refused ones.
    */
   same_frees_holder: boolean;
-  /** The pictures that FILE_WRONG, or SAME about a pair, has set aside. A review that withdraws it puts them back. */
+  /**
+   * The pictures that the verdict has set aside: FILE_WRONG, SAME about a pair, or a review that takes a stored
+   * face out of use. A review that withdraws that verdict puts them back.
+   */
   set_aside: SetAside[];
   /** The subject's other ids, from findings of NEW_DOCUMENT. */
   linked_ids: string[];
   /**
-   * Whether it is about two subjects who are both on file (OpenDuplicateCase). The subject is the one with the
-   * later first picture, and its picture on file takes the place of the capture. SAME bars that id, and sets its
-   * pictures aside.
+   * Whether it is about two subjects who are both on file (OpenDuplicateCase). The subject's picture on file takes
+   * the place of the capture. SAME bars the id that the officers name, and sets its pictures aside. That id is the
+   * subject from then on.
    */
   is_pair: boolean;
+  /** For the service alone: the pictures that a review would put into use again. */
+  former: FormerPicture[];
+  /** Whether the verdict of this case bars its subject now. */
+  bars_subject: boolean;
 }
 
 /** Where the case stands. An endpoint follows `next`. */
@@ -3456,8 +3490,8 @@ export interface FindingOutlook {
   /** The case's write is applied, unless another check stops it. */
   applies_write: boolean;
   /**
-   * A stored picture is erased: by the write or, after Verify, by the counter's next Enrol. No review brings it
-   * back.
+   * A stored picture is replaced: by the write or, after Verify, by the counter's next Enrol. It is erased with
+   * the case, and a review can put it into use again until then.
    */
   erases: boolean;
   /** The id is barred for ten years, as a second identity. */
@@ -3468,6 +3502,12 @@ export interface FindingOutlook {
   refer_seconds: number;
   /** The case's `referral` no longer stops this person. Other referrals may. */
   ends_referral: boolean;
+  /** A review: the pictures that were stored by the former verdict, or since, are set aside. */
+  sets_aside: boolean;
+  /** A review: pictures that the former verdict has taken out of use are in use again. */
+  puts_back: boolean;
+  /** SAME about a pair: those of its ids that would be barred if `barred_id` names them. A person keeps one id. */
+  can_bar: string[];
 }
 
 /** The case is the officer's until claimed_until. Claim it again for more time. */
@@ -3496,6 +3536,8 @@ export interface RenewClaimResponse {
   claimed_until: Timestamp | null;
   /** As in Case: a capture has joined. Claim the case again, and show its new picture. */
   changed: boolean;
+  /** As in Case: the traveller has gone, so the verdict opens no gate. */
+  overtaken: boolean;
 }
 
 /** The case is open, also if it was before. */
@@ -3510,6 +3552,8 @@ export interface ReleaseCaseResponse {
 export interface DecideCaseResponse {
   /** The case: DECIDED, or OPEN if it needs a further officer. */
   decided: Case | null;
+  /** Whether the verdict lets the person pass who waits at the endpoint of a case without a write. */
+  passes: boolean;
   /** The entry that this call left in the audit log. */
   receipt: Receipt | null;
 }
@@ -3519,8 +3563,9 @@ export interface ReviewCaseResponse {
   /** The case with its new decision. */
   reviewed: Case | null;
   /**
-   * If the review withdraws a finding that allowed an enrolment: the subject's encounters that were stored since.
-   * They stay, for a registrar to merge or erase, and the subject is referred at every gate.
+   * If the review withdraws a finding that allowed an enrolment: the subject's encounters in the case's gallery
+   * that were stored by it or since. They are set aside, for a registrar to move or erase. If no former picture is
+   * left in use, the subject is also referred at every gate.
    */
   encounters_since: string[];
   /** The entry that this call left in the audit log. */
@@ -4008,6 +4053,11 @@ export interface EnrolResponse {
    */
   next: NextStep | null;
   /**
+   * With a reason and `case_id`: officers have decided that case, so the refusal is final, and no verdict will
+   * come.
+   */
+  case_decided: boolean;
+  /**
    * Only with skip_known: the subject had this picture as encounter_id, but without an image. Now the image is
    * kept. The outcome is CREATED, and nothing else has changed.
    */
@@ -4102,6 +4152,11 @@ export interface UpdateEncounterResponse {
   case_id: string;
   /** True if a poor picture was stored, as for Enrol. */
   renew: boolean;
+  /**
+   * With a reason and `case_id`: officers have decided that case, so the refusal is final, and no verdict will
+   * come.
+   */
+  case_decided: boolean;
   /** The entry that this call left in the audit log. */
   receipt: Receipt | null;
 }

@@ -60,7 +60,7 @@ struct options {
 	const char *document, *dg2, *sod;
 	int64_t issued_s;
 	struct list types, sites, subjects, images, operations, outcomes, columns, signers, lists;
-	char *endpoint, *officer, *staff_id, *note, *month;
+	char *endpoint, *officer, *staff_id, *note, *month, *bar;
 	const char *gallery, *expected, *dates, *encoding;
 	bool ids_as_listed;
 	const char *list, *signer; /* the first of lists and of signers */

@@ -288,6 +288,9 @@ options:
   note:
     value: TEXT
     help: Why, 500 characters at most
+  bar:
+    value: ID
+    help: With `same` about two ids on file, the one that is barred
   revision:
     value: N
     max: 1000000000
@@ -1329,7 +1332,7 @@ commands:
     usage: [CASE FINDING, CASE CANDIDATE=FINDING...]
     summary: "Decide a case that was claimed: same, different or undecided"
     run: run_cases_decide
-    options: [officer, rank, note, revision, request-id]
+    options: [officer, rank, note, bar, revision, request-id]
     examples:
       - cases decide CASE different
       - cases decide CASE A123=different A124=same
@@ -1339,13 +1342,14 @@ commands:
       single finding is about the first candidate alone. The final verdict applies or drops the case's write.
 
       If the gallery allows them, a duplicate also accepts `new-document`, and an enrolment `file-wrong`. In a duplicate,
-      `same` means a second identity. `cases show` lists the findings that a case accepts.
+      `same` means a second identity. If both ids are on file, `--bar` names the one to bar. Without it, that is the one
+      with the later first picture, and the command fails if the dates do not show that. `cases show` lists the findings that a case accepts.
 
   cases review:
     usage: [CASE FINDING, CASE CANDIDATE=FINDING...]
     summary: Confirm or reverse a decision, as a senior or as its officer
     run: run_cases_review
-    options: [officer, rank, note, revision, request-id]
+    options: [officer, rank, note, bar, revision, request-id]
     examples: cases review CASE same --note=fingerprints
     manual: >-
       Replaces the finding of a decided case, and needs `--note`. Look-alikes, the standing referral and the error rates

@@ -84,6 +84,7 @@ const struct option_field option_fields[] = {
 	{"take-over", OPTION_KIND_OF(take_over), offsetof(struct options, take_over), ~0u, NULL},
 	{"review", OPTION_KIND_OF(review), offsetof(struct options, review), ~0u, NULL},
 	{"note", OPTION_KIND_OF(note), offsetof(struct options, note), ~0u, NULL},
+	{"bar", OPTION_KIND_OF(bar), offsetof(struct options, bar), ~0u, NULL},
 	{"revision", OPTION_KIND_OF(revision), offsetof(struct options, revision), 1000000000, NULL},
 	{"operation", OPTION_KIND_OF(operations), offsetof(struct options, operations), ~0u, NULL},
 	{"outcome", OPTION_KIND_OF(outcomes), offsetof(struct options, outcomes), ~0u, NULL},

@@ -59,6 +59,7 @@ bool officers_may_call(const char *path, size_t *max_message)
 		WIRE_PATH(EnrolmentService, GetImage),
 		WIRE_PATH(EnrolmentService, ListSubjects),
 		WIRE_PATH(EnrolmentService, FindErasures),
+		WIRE_PATH(EnrolmentService, UpdateEncounterStatus),
 		WIRE_PATH(EnrolmentService, MergeSubjects),
 		WIRE_PATH(EnrolmentService, MoveEncounter),
 		WIRE_PATH(EnrolmentService, DeleteEncounter),

@@ -46,8 +46,12 @@ static int cases_load_value(struct policy_loader *l, const struct yaml_value *v,
 
 	if (!strcmp(v->key, "open"))
 		return cases_read_kinds(l, v, &out->open);
-	if (!strcmp(v->key, "second_officer"))
-		return cases_read_kinds(l, v, &out->second_officer);
+	if (!strcmp(v->key, "second_officer")) {
+		out->states_second_officer = true;
+		return v->kind == YAML_LIST && !v->first
+			       ? 0
+			       : cases_read_kinds(l, v, &out->second_officer);
+	}
 	if (!strcmp(v->key, "within"))
 		return policy_read_time(l, v, 1000, POLICY_MAX_CASE_MS, &out->within_ms);
 	if (!strcmp(v->key, "keep"))

@@ -87,3 +87,26 @@ void policy_fill_defaults(const struct yaml_value *map, struct policy_purpose *p
 	if (!yaml_find(map, "priority"))
 		p->priority = p->rehearsal ? BATCH_BULK : defaults_priority(p->operations);
 }
+
+static bool defaults_has_one_officer(const struct policy *policy, const char *gallery)
+{
+	for (size_t i = 0; i < policy->n_purposes; i++) {
+		const struct policy_purpose *desk = &policy->purposes[i];
+
+		if (desk->office_of_one && policy_has_gallery(desk, gallery))
+			return true;
+	}
+	return false;
+}
+
+/* A confirmed duplicate bars an id for ten years. An office of one never needs a second officer. */
+void policy_fill_joint_defaults(struct policy *policy)
+{
+	for (struct policy_purpose *p = policy->purposes; p < policy->purposes + policy->n_purposes;
+	     p++) {
+		for (size_t i = 0; !p->cases.states_second_officer && i < p->n_galleries; i++) {
+			if (!defaults_has_one_officer(policy, p->galleries[i]))
+				p->cases.second_officer = p->cases.open & BIT(CASE_DUPLICATE);
+		}
+	}
+}

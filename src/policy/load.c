@@ -259,6 +259,7 @@ static int load_purposes(struct policy_loader *l, const struct yaml_value *list)
 		policy->n_purposes += !fault;
 		error = policy_worse(error, fault);
 	}
+	policy_fill_joint_defaults(policy);
 	return error;
 }
 

@@ -25,6 +25,8 @@ int policy_load(struct policy_loader *l) BM_MUST_CHECK;
 int policy_review_further(const struct policy *policy, char *message) BM_MUST_CHECK;
 /* defaults.c */
 void policy_fill_defaults(const struct yaml_value *map, struct policy_purpose *p);
+/* Those defaults that depend on other purposes. */
+void policy_fill_joint_defaults(struct policy *policy);
 
 /* targets.c: the calibration's sample must support what the purpose promises. */
 int policy_check_targets(struct policy_loader *l, const struct yaml_value *map,

@@ -83,7 +83,8 @@ struct policy_cases {
 	uint32_t open;               /* 1 << enum policy_case; 0 for none */
 	uint64_t within_ms, keep_ms; /* to decide it; until it is erased */
 	unsigned min_rank;           /* of the officer; 0 for any */
-	uint32_t second_officer;     /* as open: the kinds on which two officers have to agree */
+	bool states_second_officer;
+	uint32_t second_officer; /* as open: the kinds on which two officers have to agree */
 	uint64_t refer_ms; /* how long an adverse finding refers the subject; 0 for not at all */
 	enum policy_keep keep_image;
 };

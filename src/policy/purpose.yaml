@@ -507,7 +507,8 @@ cases:
     enrolment or a comparison that another capture cannot help, as with a child's old passport. Compare and
     VerifyDocument open cases only with morphs. After an adverse finding in a case of Verify, the subject is referred at
     every gate for refer_for. A clear attack or used-up attempts do the same until an officer decides. If the pictures
-    are unattended, refer_for is 7 days, unless attempts are counted at each_endpoint. See docs/officers.md#set-up-cases.
+    are unattended, refer_for is 7 days, unless attempts are counted at each_endpoint. second_officer lists the kinds on
+    which two officers must agree. It is [duplicate], unless the officers' purpose has office_of_one; [] means none. See docs/officers.md#set-up-cases.
 proxied:
   words: verdicts outlast other travellers
   quiet: true

@@ -148,6 +148,7 @@ class Calls:
         note: str | None = ...,
         candidates: _t.Iterable[_case_service.CandidateFinding | _types.CandidateFindingDict] | None = ...,
         revision: int | None = ...,
+        barred_id: str | None = ...,
         session: str | None = ...,
     ) -> _case_service.DecideCaseResponse:
         """Stores what the officer who claimed the case decided. The final verdict applies or drops the case's write."""
@@ -165,6 +166,7 @@ class Calls:
         note: str | None = ...,
         candidates: _t.Iterable[_case_service.CandidateFinding | _types.CandidateFindingDict] | None = ...,
         revision: int | None = ...,
+        barred_id: str | None = ...,
         session: str | None = ...,
     ) -> _case_service.ReviewCaseResponse:
         """Confirms or reverses a decision, for a senior who had no part in it. Look-alikes, the standing referral
@@ -1428,6 +1430,7 @@ class AsyncCalls:
         note: str | None = ...,
         candidates: _t.Iterable[_case_service.CandidateFinding | _types.CandidateFindingDict] | None = ...,
         revision: int | None = ...,
+        barred_id: str | None = ...,
         session: str | None = ...,
     ) -> _case_service.DecideCaseResponse:
         """Stores what the officer who claimed the case decided. The final verdict applies or drops the case's write."""
@@ -1445,6 +1448,7 @@ class AsyncCalls:
         note: str | None = ...,
         candidates: _t.Iterable[_case_service.CandidateFinding | _types.CandidateFindingDict] | None = ...,
         revision: int | None = ...,
+        barred_id: str | None = ...,
         session: str | None = ...,
     ) -> _case_service.ReviewCaseResponse:
         """Confirms or reverses a decision, for a senior who had no part in it. Look-alikes, the standing referral

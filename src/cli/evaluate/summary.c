@@ -41,11 +41,13 @@ static void summary_late_impostors(const struct evaluation *e, size_t side, stru
 }
 
 /* If only groups are open, the number is for a group in which no stranger matches. */
-static void summary_describe_needs(const struct rates_figure *all, double target, char out[160])
+static void summary_describe_needs(const struct rates_figure *all, uint64_t people, double target,
+				   char out[160])
 {
 	const bool is_of_all = all->trials <= 0 || verdict_judge(all, target) == VERDICT_OPEN;
 	const uint64_t needed =
-		verdict_count_needed(is_of_all ? all : &(struct rates_figure){0}, target);
+		is_of_all ? verdict_count_needed(all, people, target)
+			  : verdict_count_needed(&(struct rates_figure){0}, 0, target);
 	char count[32];
 
 	chart_count(needed, count);
@@ -70,7 +72,7 @@ static void summary_strangers(const struct evaluation *e, size_t side,
 	chart_count((uint64_t)all.trials, crossed);
 	chart_count((uint64_t)(1 / target + 0.5), one_in);
 	if (verdict->level == VERDICT_OPEN)
-		summary_describe_needs(&all, target, needs);
+		summary_describe_needs(&all, e->people, target, needs);
 	if (all.trials > 0)
 		summary_add(e, side, to,
 			    "%s of %s comparisons with strangers matched, and the target allows 1 "
@@ -91,7 +93,8 @@ static void summary_travellers(const struct evaluation *e, size_t side, struct s
 	chart_count(all->through, through);
 	chart_count(all->travellers, travellers);
 	funnel_percent(all, all->through, share);
-	if (all->n_stops)
+	if (all->n_stops == 1 ||
+	    (all->n_stops && all->stops[0].travellers > all->stops[1].travellers))
 		funnel_explain(all->stops->reason, why);
 	summary_add(e, side, to, "%s of %s traveller%s got through (%s).%s%s%s", through,
 		    travellers, all->travellers == 1 ? "" : "s", share,

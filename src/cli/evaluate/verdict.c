@@ -7,6 +7,8 @@
 /* The names of groups leave this much of the text for the sentence's end. */
 #define VERDICT_END         48
 #define VERDICT_MOST_PEOPLE 1000000
+/* The interval estimates its people from random groups, and may find this many times too few. */
+#define VERDICT_MARGIN 1.5
 
 enum verdict_level verdict_judge(const struct rates_figure *strangers, double target)
 {
@@ -15,18 +17,52 @@ enum verdict_level verdict_judge(const struct rates_figure *strangers, double ta
 	return strangers->rate.high <= target ? VERDICT_HOLDS : VERDICT_OPEN;
 }
 
-uint64_t verdict_count_needed(const struct rates_figure *strangers, double target)
+/* Two people's comparisons in both directions count as one (rates.h). */
+static double verdict_count_pairs(double people, double target)
 {
-	const double met = fmin(rules_count_room(target), RULES_STRANGERS);
+	return people * fmin((people - 1) / 2, fmin(rules_count_room(target), RULES_STRANGERS));
+}
+
+/* Returns how many independent pairs would give the end of the interval that has to move. */
+static double verdict_count_independent(const struct rates_figure *strangers, double target)
+{
+	const struct accuracy_rate seen = strangers->rate;
+	double few = 1, many = fmax(strangers->trials, 1);
+
+	while (many > 1.01 * few) {
+		const double pairs = sqrt(few * many);
+		const struct accuracy_rate then = accuracy_share(seen.rate * pairs, pairs);
+
+		if (seen.rate > target ? then.low > seen.low : then.high < seen.high)
+			many = pairs;
+		else
+			few = pairs;
+	}
+	return few;
+}
+
+uint64_t verdict_count_needed(const struct rates_figure *strangers, uint64_t listed, double target)
+{
+	const bool has_interval = listed > 1 && strangers->trials > 0;
+	const double independent = has_interval ? verdict_count_independent(strangers, target) : 0;
 
 	/* Each step raises the second digit, so that the result is a round number. */
 	for (uint64_t people = 10, step = 1; people <= VERDICT_MOST_PEOPLE; people += step) {
-		/* Two people's comparisons in both directions count as one (rates.h). */
-		const double pairs = (double)people * fmin((double)(people - 1) / 2, met);
-		const struct rates_figure then = {
-			.rate = accuracy_share(strangers->rate.rate * pairs, pairs)};
+		const double sure = (double)people / VERDICT_MARGIN;
+		double pairs = verdict_count_pairs(sure, target);
+		struct rates_figure then;
 
-		if (verdict_judge(&then, target) != VERDICT_OPEN)
+		/* False matches come from single people, so their doubt falls only with the people.
+		 */
+		if (has_interval)
+			pairs = fmin(pairs, independent * (strangers->errors > 0
+								   ? sure / (double)listed
+								   : pairs / verdict_count_pairs(
+										     (double)listed,
+										     target)));
+		then = (struct rates_figure){
+			.rate = accuracy_share(strangers->rate.rate * pairs, pairs)};
+		if (people > listed && verdict_judge(&then, target) != VERDICT_OPEN)
 			return people;
 		if (people == 100 * step)
 			step *= 10;

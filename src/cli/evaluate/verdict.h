@@ -29,10 +29,10 @@ const char *verdict_name(enum verdict_level level);
 struct verdict verdict_of_side(const struct evaluation *e, size_t side);
 /*
  * Returns about how many people would settle an open verdict if strangers kept matching at this
- * rate, or 0 if a million would not. It is a lower limit, since it takes all people as equally
- * easy.
+ * rate, or 0 if a million would not. The figure is of `listed` people, and its interval shows how
+ * much each of them tells.
  */
-uint64_t verdict_count_needed(const struct rates_figure *strangers, double target);
+uint64_t verdict_count_needed(const struct rates_figure *strangers, uint64_t listed, double target);
 
 /* summary.c */
 void summary_make(const struct evaluation *e, struct summary *out);

@@ -172,6 +172,10 @@ static void cases_print_opinions(const Biomatch__V1__Case *found)
 		     k++)
 			cases_print_pair("candidate", found->candidates[k],
 					 opinion->candidate_findings[k]);
+		if (found->is_pair && found->n_candidates &&
+		    opinion->finding == BIOMATCH__V1__CASE_FINDING__CASE_FINDING_SAME)
+			cases_print_text("id to bar", opinion->bars_candidate ? found->candidates[0]
+									      : found->subject_id);
 	}
 }
 
@@ -272,6 +276,8 @@ static void cases_print_register(const Biomatch__V1__Case *found)
 {
 	char id[TEXT_ID_LEN];
 
+	if (found->bars_subject)
+		cases_print_text("barred", found->subject_id);
 	for (size_t i = 0; i < found->n_linked_ids; i++)
 		cases_print_text("linked id", found->linked_ids[i]);
 	for (size_t i = 0; i < found->n_set_aside; i++)
@@ -540,6 +546,7 @@ int run_cases_decide(struct cli *cli)
 
 	request.rank = cli->options.rank;
 	request.revision = cli->options.revision;
+	request.barred_id = cli->options.bar ?: request.barred_id;
 	request.finding = findings.finding;
 	request.candidates = findings.list;
 	request.n_candidates = findings.n;
@@ -560,6 +567,7 @@ int run_cases_review(struct cli *cli)
 
 	request.rank = cli->options.rank;
 	request.revision = cli->options.revision;
+	request.barred_id = cli->options.bar ?: request.barred_id;
 	request.finding = findings.finding;
 	request.candidates = findings.list;
 	request.n_candidates = findings.n;

@@ -155,7 +155,8 @@ void funnel_explain(const char *reason, char out[FUNNEL_EXPLANATION])
 
 void funnel_percent(const struct funnel *funnel, uint64_t travellers, char out[32])
 {
-	const uint64_t tenths = 1000 * travellers / funnel->travellers;
+	const uint64_t nearest = (1000 * travellers + funnel->travellers / 2) / funnel->travellers;
+	const uint64_t tenths = nearest - (nearest == 1000 && travellers < funnel->travellers);
 
 	snprintf(out, 32, "%" PRIu64 ".%" PRIu64 " %%", tenths / 10, tenths % 10);
 }

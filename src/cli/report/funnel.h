@@ -45,7 +45,7 @@ void funnels_free(struct monthly *monthly);
 /* Says what a reason means, as in "no face was found"; "" for a reason that has no text. */
 void funnel_explain(const char *reason, char out[FUNNEL_EXPLANATION]);
 
-/* "99.3 %" of a funnel's travellers. It is rounded down, so "100.0 %" means everybody. */
+/* "99.3 %" of a funnel's travellers. Only everybody makes "100.0 %". */
 void funnel_percent(const struct funnel *funnel, uint64_t travellers, char out[32]);
 /* Prints a table after an empty line; nothing without travellers. */
 void funnels_print(const struct monthly *monthly);

@@ -162,7 +162,7 @@ export async function resumeCase() {
   input('note').value = draft.note;
   countNote();
   if (draft.seen === seenOf(work))
-    restoreFindings(work, draft.findings.map((one) => one ?? undefined));
+    restoreFindings(work, draft.findings.map((one) => one ?? undefined), draft.barred);
   else
     notify(t('This case has changed. Look again.'));
 }
@@ -170,8 +170,8 @@ export async function resumeCase() {
 function keepDraft() {
   if (!current)
     return;
-  const { found: { caseId }, isReview: review, findings } = current;
-  sessionStorage.setItem('draft', JSON.stringify({ caseId, review, seen: seenOf(current), findings, note: input('note').value }));
+  const { found: { caseId }, isReview: review, findings, barred } = current;
+  sessionStorage.setItem('draft', JSON.stringify({ caseId, review, seen: seenOf(current), findings, barred, note: input('note').value }));
 }
 
 /** @type {(filters: Asked<'NextCase'>, hasWaited: boolean) => Promise<boolean>} */
@@ -231,11 +231,11 @@ async function claimAgain(work, why) {
  * If that answer is lost, too, the case itself shows whether the finding is recorded.
  * @type {(work: Work, note: string) => Promise<[string, string]>} Returns a warning, and what was recorded.
  */
-async function send({ found, people, findings, isReview }, note) {
+async function send({ found, outlooks, people, findings, barred, isReview }, note) {
   const verdict = isDuplicate(found) && people.length ? { candidates: people.map((subjectId, i) => ({ subjectId, finding: findings[i] })) }
     : { finding: findings[0] };
   // `found` is never updated in place, so this is the revision whose pictures are on the screen.
-  const request = { caseId: found.caseId, revision: found.revision, note, ...verdict };
+  const request = { caseId: found.caseId, revision: found.revision, note, barredId: barred, ...verdict };
   let isLate = false;
   /** @type {Answer<'DecideCase'> & Answer<'ReviewCase'>} */
   const answer = await write(desk.casework, isReview ? 'ReviewCase' : 'DecideCase', request, async (losses) => {
@@ -248,7 +248,10 @@ async function send({ found, people, findings, isReview }, note) {
   const since = answer.encountersSince ?? [], stored = asCase(answer.decided ?? answer.reviewed ?? found);
   const recorded = opinionsText(stored, opinionsSince(stored, found), findings);
   if (since.length)
-    return [t('{0} was enrolled after the first decision. Ask a registrar to merge or erase: {1}.', found.subjectId, since.join(', ')), recorded];
+    return [t('These pictures of {0} are set aside: {1}. Ask a registrar to move or erase them.', found.subjectId, since.join(', ')), recorded];
+  // An answer that the page has made up from the case has no receipt, and does not say who passes.
+  if (answer.receipt && stored.decidedAt && !answer.passes && outlooks.some(({ finding, passes }) => passes && finding === stored.finding))
+    return [t('The traveller was no longer waiting, so no gate has opened.'), recorded];
   return stored.write?.cause || stored.write?.nextCaseId ? [writeResult(stored), recorded] : ['', sentences(recorded, writeResult(stored))];
 }
 
@@ -303,14 +306,25 @@ export function noteActivity() {
     current.releaseAt = performance.now() + ABSENT_MS;
 }
 
+/** @type {(work: Work) => void} The pictures are the same, so the officer keeps what they have chosen. */
+function noteDeparture(work) {
+  if (!work.outlooks.some(({ passes }) => passes))
+    return;
+  work.outlooks = work.outlooks.map((one) => ({ ...one, passes: false }));
+  drawTimes(work);
+  notify(t('The traveller has gone. Your finding opens no gate, but it still counts.'));
+}
+
 /** @type {(work: Work) => Promise<void>} After a failure that does not end the claim, the next renewal tries again. */
 async function renew(work) {
   const matters = () => work === current && !work.isSending;
   work.renewAt = Infinity;
   try {
-    const { changed } = await ask(desk.casework, 'RenewClaim', { caseId: work.found.caseId, claimSeconds: CLAIM_SECONDS });
+    const { changed, overtaken } = await ask(desk.casework, 'RenewClaim', { caseId: work.found.caseId, claimSeconds: CLAIM_SECONDS });
     if (changed && matters())
       await claimAgain(work);
+    else if (overtaken && matters())
+      noteDeparture(work);
   } catch (error) {
     if (isLost(error) && matters())
       await lose(work, error);

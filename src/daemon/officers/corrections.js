@@ -3,8 +3,9 @@ import { ask, desk, except, reasonOf, registrarMay } from './desk.js';
 import { confirmAction, field } from './dialog.js';
 import { t } from './language.js';
 import { idLink } from './links.js';
+import { ACTIVE, INACTIVE } from './messages.js';
 import { element, fillOnSight, image } from './view.js';
-import { explain, moment } from './words.js';
+import { explain, finalRefusal, moment } from './words.js';
 import { write } from './write.js';
 
 /** @typedef {Promise<{ done: string, warning?: string, subjectId?: string, caseId?: string, files?: File[] } | undefined>} Outcome */
@@ -47,8 +48,9 @@ const moveWarning = ({ facesDiffer, superseded }) => [facesDiffer ? t('The pictu
 function referred(error) {
   if (!['FACES_DIFFER', 'DUPLICATE', 'EARLIER_FINDING'].includes(reasonOf(error)))
     throw error;
-  const caseId = /case ([0-9a-f-]+)$/.exec(String(error))?.[1];
-  const next = caseId ? t('The verdict in case {0} makes this change or drops it. Do not repeat it.', caseId) : t('Nothing was changed.');
+  const [, isFinal, caseId] = /(refused in )?case ([0-9a-f-]+)$/.exec(String(error)) ?? [];
+  const next = isFinal ? finalRefusal(caseId)
+    : caseId ? t('The verdict in case {0} makes this change or drops it. Do not repeat it.', caseId) : t('Nothing was changed.');
   return { done: '', warning: `${explain(error)} ${next}`, caseId };
 }
 
@@ -69,6 +71,16 @@ export async function transfer(subject, encounter) {
       return answer;
     return { done: t(encounter ? 'The encounter was moved from {0} to {1}.' : '{0} was merged into {1}.', from, to), warning: moveWarning(answer), subjectId: to };
   });
+}
+
+/** @type {(subject: Subject, encounter: Encounter) => Outcome} Sets a picture aside, or puts it into use again. */
+export function turnEncounter(subject, encounter) {
+  const isAside = encounter.status === INACTIVE;
+  const effect = isAside ? 'Gates will compare people with this picture again. The service first checks that it shows the person on file.'
+    : 'Gates will no longer compare people with this picture. It is not erased.';
+  return confirmAction({ title: titleOf(subject), body: [photo(subject, encounter), say(t(effect))], verb: t(isAside ? 'Use again' : 'Set aside') }, () => write(
+    desk.registrar, 'UpdateEncounterStatus', { ...subject, encounterId: encounter.encounterId, status: isAside ? ACTIVE : INACTIVE })
+    .then(() => ({ done: t('{0}: {1}', subject.subjectId, t(isAside ? 'The picture is in use again.' : 'The picture is set aside.')) }), referred));
 }
 
 /** @type {(subject: Subject, encounter: Encounter, isLast: boolean) => Outcome} */

@@ -7,13 +7,13 @@ import { t } from './language.js';
 import { idLink } from './links.js';
 import { Photograph } from './photograph.js';
 import { element, notify } from './view.js';
-import { moment, reasonText } from './words.js';
+import { finalRefusal, moment, reasonText } from './words.js';
 import { write } from './write.js';
 
 /** @typedef {import('./corrections.js').Outcome} Outcome */
 /** @typedef {Answer<'Enrol'> & Answer<'UpdateEncounter'>} Stored */
 
-const ENCOUNTER_ID_BYTES = 16;
+const ID_BYTES = 128, ENCOUNTER_ID_BYTES = 16;
 
 /** @type {Record<string, English | undefined>} */
 const NEXT_STEPS = {
@@ -63,6 +63,13 @@ async function encounterIdOf({ gallery, subjectId }, data) {
   return Array.from(new Uint8Array(digest, 0, ENCOUNTER_ID_BYTES), (byte) => byte.toString(16).padStart(2, '0')).join('');
 }
 
+/** @type {(request: Asked<'Enrol'>) => Promise<Answer<'Enrol'>>} An encounter keeps its id when it is replaced, so the service then compares. */
+const sendOnce = (request) => write(desk.registrar, 'Enrol', request).catch((error) => {
+  if (reasonOf(error) !== 'ALREADY_EXISTS' || desk.registrar?.cameraOnly)
+    throw error;
+  return write(desk.registrar, 'Enrol', { ...request, encounter: { ...request.encounter, encounterId: '' }, skipKnown: true });
+});
+
 /** @type {(subject: Subject) => Promise<Time>} Enrol would bring an erased person back without a word. */
 async function findErasure({ gallery, subjectId }) {
   /** @type {Answer<'FindErasures'> | undefined} */
@@ -85,15 +92,18 @@ const joined = (...sentences) => sentences.filter(Boolean).join(' ');
 
 /** @type {(subjectId: string, answer: Stored, done: string) => Awaited<Outcome>} Throws if nothing was stored, and no case decides. */
 function conclude(subjectId, answer, done) {
-  const { caseId, renew, facesDiffer, superseded } = answer, reason = answer.outcome === 'ENROL_OUTCOME_DUPLICATE' ? 'REASON_DUPLICATE' : answer.reason;
+  const { caseId, caseDecided, renew, facesDiffer, superseded } = answer, reason = answer.outcome === 'ENROL_OUTCOME_DUPLICATE' ? 'REASON_DUPLICATE' : answer.reason;
   if (!reason && answer.outcome !== 'ENROL_OUTCOME_REFER') {
     return { done, subjectId, warning: joined(renew && t('The picture is poor. Store a better one when you can.'), renew && hintText(answer),
       facesDiffer && t('The pictures of this record show different people.'),
       superseded && t('Older encounters that were replaced and erased: {0}.', superseded)) };
   }
-  const refusal = t('The picture for {0} was not stored: {1}.', subjectId, reasonText({ reason }).replace(/^./, (first) => first.toLowerCase()));
-  if (caseId)
-    return { done: '', subjectId, caseId, warning: joined(refusal, t('The verdict in case {0} stores it or drops it. Do not send it again.', caseId)) };
+  const why = reason === 'REASON_DUPLICATE' && !caseDecided ? t('The face may be enrolled under another id.').replace(/[.。]$/, '') : reasonText({ reason });
+  const refusal = t('The picture for {0} was not stored: {1}.', subjectId, why.replace(/^./, (first) => first.toLowerCase()));
+  if (caseId) {
+    const outlook = caseDecided ? finalRefusal(caseId) : t('The verdict in case {0} stores it or drops it. Do not send it again.', caseId);
+    return { done: '', subjectId, caseId, warning: joined(refusal, outlook) };
+  }
   const next = NEXT_STEPS[reason ?? ''];
   throw new Error(joined(refusal, ...next ? [t(next)] : [t('Try another picture.'), hintText(answer)]));
 }
@@ -124,7 +134,7 @@ async function enrol(subject, data, mustBeNew, doubts) {
   const refuseDuplicates = Boolean(desk.registrar?.findsDuplicates) && !found && !doubts.isOverruled(encounterId);
   // Under `supersede`, only a picture of the same type replaces the former one.
   const encounter = { encounterId, encounterType: found?.encounters?.at(-1)?.encounterType };
-  const answer = await write(desk.registrar, 'Enrol', { gallery, subjectId, encounter, reference: { image: { data } }, refuseDuplicates }).catch((error) => {
+  const answer = await sendOnce({ gallery, subjectId, encounter, reference: { image: { data } }, refuseDuplicates }).catch((error) => {
     if (reasonOf(error) === 'ALREADY_EXISTS')
       throw new Error(t('This picture was stored for {0} before. Nothing was changed.', subjectId));
     if (reasonOf(error) === 'TARGET_UNSUPPORTED' && refuseDuplicates) {
@@ -164,7 +174,9 @@ export function addPerson(galleries) {
   const [label, id] = field(t('Id of the person')), choices = galleries.length > 1 ? ['', ...galleries] : galleries;
   const gallery = Object.assign(element('select', '', ...choices.map((name) => new Option(name))), { required: true });
   const body = [label, galleries.length > 1 ? element('label', '', t('Gallery'), gallery) : ''];
-  Object.assign(id, { maxLength: 128, pattern: '.*\\S.*', autocapitalize: 'none' });
+  Object.assign(id, { maxLength: ID_BYTES, pattern: '.*\\S.*', autocapitalize: 'none' });
+  id.addEventListener('input', () => id.setCustomValidity(new TextEncoder().encode(id.value.trim()).length > ID_BYTES
+    ? t('The id is too long. It may have 128 Latin letters, or 42 Chinese characters.') : ''));
   return withPicture({ title: t('Add a person'), body, verb: t('Add') },
     (data, doubts) => enrol({ gallery: gallery.value, subjectId: id.value.trim() }, data, true, doubts));
 }

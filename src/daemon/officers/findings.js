@@ -4,7 +4,7 @@ import { attemptWarnings, captureFigure, drawCaptures, facelessLast, inOrder, sh
 import { interrupt, isInterrupted } from './interruption.js';
 import { inLanguage, t } from './language.js';
 import { idLink, marked, withLink } from './links.js';
-import { CAPTURE, EARLIER, ON_FILE, PHOTOGRAPH, UNDECIDED } from './messages.js';
+import { CAPTURE, EARLIER, ON_FILE, PHOTOGRAPH, SAME, UNDECIDED } from './messages.js';
 import { outlookText, pledgeText } from './outlook.js';
 import { areShown, figure, resetLook } from './pictures.js';
 import { resetTone } from './tone.js';
@@ -13,6 +13,8 @@ import {
   adviceText, candidateTexts, findingText, isBar, isDuplicate, moment, ms, opinionLines, outlastsWait, partners, person, place, reasonText,
   referralLine, timeLeft, timeWaited, writeResult,
 } from './words.js';
+
+const BAR_RIGHT_KEY = 'j';
 
 // True from a change of the case until its new pictures are on the screen.
 let isNews = false;
@@ -72,8 +74,9 @@ function setLine(line, text) {
 function drawOutlooks(work) {
   for (const choice of $('choices').querySelectorAll('button')) {
     const findings = work.findings.map((one, i) => (i === findingAt(work) ? /** @type {Finding} */ (choice.dataset.finding) : one));
-    setLine(choice.querySelector('small'), outlookText(work, findings));
-    choice.classList.toggle('grave', Boolean(pledgeText(work, findings)));
+    const trial = { ...work, barred: choice.dataset.barred };
+    setLine(choice.querySelector('small'), outlookText(trial, findings));
+    choice.classList.toggle('grave', Boolean(pledgeText(trial, findings)));
   }
   setLine($('outlook'), outlookText(work, work.findings));
 }
@@ -146,7 +149,7 @@ function drawStep(work, isComplete) {
   $('candidates').replaceChildren(...people.length > 1 ? people.map((id, i) => candidateButton(work, id, i)) : []);
   $('question').textContent = findings.length > 1 ? t('Candidate {0} of {1}: {2}', at + 1, people.length, question) : aboutSubject(work, question);
   $('chosen').textContent = t('{0}?', findings.length > 1 ? candidateTexts(findings, found).join(t('; '))
-    : aboutSubject(work, findingText(findings[0], found)));
+    : work.barred ? t('One person: bar {0}', work.barred) : aboutSubject(work, findingText(findings[0], found)));
   $('not-latest').hidden = showsLatestFace(work);
   $('question').hidden = $('choices').hidden = isComplete || !showsLatestFace(work);
   $('confirm').hidden = !isComplete;
@@ -168,10 +171,11 @@ function turnTo(work, at) {
   drawStep(work, false);
 }
 
-/** @type {(work: Work, finding?: Finding) => void} Notes a finding about the person who is shown, or takes it back. */
-export function choose(work, finding) {
+/** @type {(work: Work, finding?: Finding, barred?: string) => void} Notes a finding about the person who is shown, or takes it back. */
+export function choose(work, finding, barred) {
   if (work.isSending)
     return;
+  work.barred = barred;
   work.findings[findingAt(work)] = finding;
   const open = work.findings.indexOf(undefined);
   if (finding && open >= 0)
@@ -180,11 +184,11 @@ export function choose(work, finding) {
     drawStep(work, open < 0);
 }
 
-/** @type {(work: Work, findings: Work['findings']) => void} Takes up the findings that the officer had chosen before a reload. */
-export function restoreFindings(work, findings) {
+/** @type {(work: Work, findings: Work['findings'], barred?: string) => void} Takes up what the officer had chosen before a reload. */
+export function restoreFindings(work, findings, barred) {
   work.findings = findings;
   if (findings.some(Boolean))
-    choose(work, findings[findingAt(work)]);
+    choose(work, findings[findingAt(work)], barred);
 }
 
 /** @type {(work: Work, capture?: Capture) => void} Shows one capture, or else the latest face and a later capture without a face. */
@@ -210,6 +214,21 @@ export function showPrevious(work) {
     showCapture(work, captures[(captures.indexOf(work.capture ?? captures[0]) + 1) % captures.length]);
 }
 
+/** @type {(work: Work, finding: Finding, key: string, text: string, barred?: string) => HTMLElement} */
+function choiceButton(work, finding, key, text, barred) {
+  const made = button('', () => choose(work, finding, barred), keyHint(key.toUpperCase()), element('strong', '', text), element('small', ''));
+  Object.assign(made.dataset, { finding, key }, barred && { barred });
+  return made;
+}
+
+/** @type {(work: Work, choice: Choice) => HTMLElement[]} If two ids are one person, each can be the one to bar. */
+function choiceButtons(work, { finding, key, text }) {
+  const [other] = partners(work.found);
+  if (!work.found.isPair || !other || finding !== SAME)
+    return [choiceButton(work, finding, key, inLanguage(text))];
+  return [[key, work.found.subjectId], [BAR_RIGHT_KEY, other]].map(([own, id]) => choiceButton(work, finding, own, t('One person: bar {0}', id), id));
+}
+
 /** @type {(work: Work, isAgain: boolean) => void} */
 export function drawCase(work, isAgain) {
   const { findings } = QUESTIONS[work.found.question];
@@ -218,11 +237,7 @@ export function drawCase(work, isAgain) {
     interrupt();
   show('case');
   drawFacts(work);
-  $('choices').replaceChildren(...findings.filter(({ finding }) => work.found.findings.includes(finding)).map(({ finding, key, text }) => {
-    const made = button('', () => choose(work, finding), keyHint(key.toUpperCase()), element('strong', '', inLanguage(text)), element('small', ''));
-    Object.assign(made.dataset, { finding, key });
-    return made;
-  }));
+  $('choices').replaceChildren(...findings.filter(({ finding }) => work.found.findings.includes(finding)).flatMap((one) => choiceButtons(work, one)));
   $('back').replaceChildren(t(work.isReview ? 'Back to the list' : 'Release the case'), ' ', keyHint('Esc'));
   input('note').placeholder = t(work.isReview ? 'required' : 'optional');
   showCapture(work);

@@ -6,7 +6,7 @@ export const CAPTURE = 'CASE_PICTURE_CAPTURE', PHOTOGRAPH = 'CASE_PICTURE_PHOTOG
 export const SAME = 'CASE_FINDING_SAME', DIFFERENT = 'CASE_FINDING_DIFFERENT', UNDECIDED = 'CASE_FINDING_UNDECIDED', ENROL = 'CASE_FINDING_ENROL';
 export const ATTACK = 'CASE_FINDING_ATTACK', NEW_DOCUMENT = 'CASE_FINDING_NEW_DOCUMENT', FILE_WRONG = 'CASE_FINDING_FILE_WRONG';
 export const WAITING = 'WRITE_STATE_WAITING', APPLIED = 'WRITE_STATE_APPLIED', DROPPED = 'WRITE_STATE_DROPPED';
-export const INACTIVE = 'ENCOUNTER_STATUS_INACTIVE';
+export const ACTIVE = 'ENCOUNTER_STATUS_ACTIVE', INACTIVE = 'ENCOUNTER_STATUS_INACTIVE';
 
 const READ = /** @type {const} */ (['purpose', 'session']), WRITE = /** @type {const} */ ([...READ, 'requestId']);
 const ACT = /** @type {const} */ ([...WRITE, 'officer', 'rank']);
@@ -39,6 +39,7 @@ export const METHODS = {
   FindErasures: ['Enrolment', READ],
   Enrol: ['Enrolment', WRITE],
   UpdateEncounter: ['Enrolment', WRITE],
+  UpdateEncounterStatus: ['Enrolment', WRITE],
   MergeSubjects: ['Enrolment', WRITE],
   MoveEncounter: ['Enrolment', WRITE],
   DeleteEncounter: ['Enrolment', WRITE],

@@ -1,5 +1,5 @@
 // The person's page: what happened under one id and, for a registrar, all that the permitted galleries hold.
-import { approveExport, erase, eraseEncounter, exportSubject, photo, placeHold, releaseHold, transfer } from './corrections.js';
+import { approveExport, erase, eraseEncounter, exportSubject, photo, placeHold, releaseHold, transfer, turnEncounter } from './corrections.js';
 import { ask, call, casesOf, desk, except, reasonOf, referralsOf, registrarMay } from './desk.js';
 import { addPerson, addPhotograph, replacePhotograph } from './enrol.js';
 import { showEvents } from './events.js';
@@ -34,6 +34,9 @@ async function correct(act) {
     $('done').append(...outcome.files.map((file) => button('plain', () => save(file), file.name)));
   else if (isHere())
     await showPerson(outcome.subjectId ?? shownId);
+  // The button that has opened the dialog is gone by now.
+  if (document.activeElement === document.body)
+    Object.assign($('records'), { tabIndex: -1 }).focus({ preventScroll: true });
 }
 
 /** @type {(operation: string, text: English, act: () => Outcome) => Child} These requests cannot carry a typed name to the audit log. */
@@ -51,6 +54,7 @@ function encounterCard(subject, encounter, isLast) {
     element('dl', '', fact(t('Taken'), moment(capturedAt)), fact(t('Kind'), encounterType), fact(t('Where'), site), fact(t('Expires'), moment(expiresAt)),
       fact(t('Encounter'), element('small', '', encounterId))),
     element('div', 'actions', action('update', 'Replace', () => replacePhotograph(subject, encounter)), action('update', 'Move', () => transfer(subject, encounter)),
+      action('update', status === INACTIVE ? 'Use again' : 'Set aside', () => turnEncounter(subject, encounter)),
       action('delete', 'Erase', () => eraseEncounter(subject, encounter, isLast)))));
 }
 
@@ -167,6 +171,9 @@ export async function showPerson(subjectId = shownId, mayBePart = false) {
     $('records').append(element('p', '', button('plain', () => showList(subjectId), t('Find other ids that contain “{0}”', subjectId))));
   else if (registrarMay('list') && mayBePart)
     await findPeople(subjectId);
+  // Beside the ids that contain the text, "no record" would mislead.
+  if (isHere() && mayBePart && $('people').querySelector('li'))
+    $('records').querySelector(':scope > .bar')?.remove();
 }
 
 /** @type {(id: string, mayBePart?: boolean) => void} */

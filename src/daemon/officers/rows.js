@@ -1,16 +1,16 @@
 // Cases and standing referrals as rows, each with what this officer can do about it. After an action that opens no case,
 // the page gets the event `changed`.
 import { openCase } from './claim.js';
-import { ask, desk, isSeniorTo, reasonOf } from './desk.js';
+import { ask, desk, isSeniorTo, reasonOf, registrarMay } from './desk.js';
 import { confirmAction } from './dialog.js';
 import { t } from './language.js';
 import { idLink, linked, marked } from './links.js';
-import { ATTACK, CLAIMED, CLOSED, DECIDED, EXPIRED, ON_FILE, OPEN } from './messages.js';
+import { ATTACK, CLAIMED, CLOSED, DECIDED, EXPIRED, ON_FILE, OPEN, asCase } from './messages.js';
 import { isOwn } from './recorded.js';
 import { button, element, fillOnSight, image, notify } from './view.js';
 import {
-  isBar, isDuplicate, isReservation, moment, ms, opinionLines, opinionsOf, outlastsWait, partners, person, place, reasonText, referralLine, referralText,
-  stopsWrites, timeLeft, timeWaited, writeResult,
+  explain, isBar, isDuplicate, isReservation, moment, ms, opinionLines, opinionsOf, outlastsWait, partners, person, place, reasonText, referralLine,
+  referralText, stopsWrites, timeLeft, timeWaited, writeResult,
 } from './words.js';
 import { write } from './write.js';
 
@@ -149,9 +149,23 @@ async function lift(referral) {
 /** @type {(referral: Referral) => Child} */
 export const liftButton = (referral) => (isSeniorTo(referral.rank) ? button('', () => lift(referral), t('Lift')) : '');
 
-/** @type {(caseId?: string) => Child} The page gets the event `seek`. */
-export const caseButton = (caseId) => (caseId && desk.casework
-  ? button('plain', () => dispatchEvent(new CustomEvent('seek', { detail: caseId })), t('Show the case')) : '');
+/** @type {(caseId: string) => Promise<void>} A registrar without officers' work has no History, and sees the one case. */
+async function showCase(caseId) {
+  const { found = {} } = await ask(desk.registrar, 'GetCase', { caseId });
+  const dialog = Object.assign(element('dialog', 'card'), { ariaLabel: t('Case {0}', caseId) });
+  dialog.append(element('h2', '', t('Case {0}', caseId)), historyTable([asCase(found)]), element('div', 'actions', button('', () => dialog.close(), t('Close'))));
+  dialog.addEventListener('close', () => dialog.remove());
+  document.body.append(dialog);
+  dialog.showModal();
+}
+
+/** @type {(caseId?: string) => Child} An officer's page gets the event `seek`. */
+export function caseButton(caseId) {
+  if (!caseId || !(desk.casework || registrarMay('cases')))
+    return '';
+  return button('plain', () => (desk.casework ? dispatchEvent(new CustomEvent('seek', { detail: caseId }))
+    : showCase(caseId).catch((error) => notify(explain(error)))), t('Show the case'));
+}
 
 /** @type {(referrals: Referral[]) => HTMLElement} */
 export const referralTable = (referrals) => table('history', [t('Person'), t('Finding'), ''], referrals.map((one) => [

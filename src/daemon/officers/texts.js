@@ -161,8 +161,6 @@ export const TEXTS = {
   'A review needs a note that says why.': ['覆核須在備註中說明理由。', '复核须在备注中说明理由。'],
   'To see whether an id is reserved, or stopped in another way, search for it.':
     ['如要查看某編號是否被保留或受到其他限制，請搜尋該編號。', '如需查看某编号是否被保留或受到其他限制，请搜索该编号。'],
-  '{0} was enrolled after the first decision. Ask a registrar to merge or erase: {1}.':
-    ['{0} 在原有裁定後已獲登記。請登記主任合併或刪除：{1}。', '{0} 在原有裁定后已登记。请登记员合并或删除：{1}。'],
   'Referred at every gate until {0}. Finding of {1}: {2}.':
     ['在所有通道均須轉交人員處理，直至 {0}。{1} 的裁定：{2}。', '在所有通道均须转交人工处理，直至 {0}。{1} 的裁定：{2}。'],
   'No referral was found.': ['找不到轉交紀錄。', '未找到转交记录。'],
@@ -207,7 +205,6 @@ export const TEXTS = {
     ['已被取代並刪除的較舊登記紀錄：{0} 項。', '已被取代并删除的较旧登记记录：{0} 条。'],
 
   'The faces differ.': ['人臉不符。', '人脸不符。'],
-  'The face is enrolled under another id.': ['此人臉已以另一編號登記。', '此人脸已以另一编号登记。'],
   'This person is referred to an officer.': ['此人須轉交人員處理。', '此人须转交人工处理。'],
   'A newer picture is on file.': ['檔案中已有較新的相片。', '档案中已有较新的照片。'],
   'Nothing was changed.': ['未作任何更改。', '未作任何更改。'],
@@ -244,8 +241,6 @@ export const TEXTS = {
   'Merges {1} into {0}.': ['把 {1} 併入 {0}。', '将 {1} 并入 {0}。'],
   'Adds the encounter to {2}.': ['把登記紀錄加入 {2}。', '将登记记录加入 {2}。'],
   'Stores nothing.': ['不作登記。', '不予登记。'],
-  'Erases the picture on file.': ['刪除原有檔案相片。', '删除原有档案照片。'],
-  'The next enrolment erases the picture on file.': ['下次登記會刪除原有檔案相片。', '下次登记会删除原有档案照片。'],
   'Sets the one on file aside.': ['停用原有檔案相片。', '停用原有档案照片。'],
   'Links the ids.': ['把編號相連。', '关联这些编号。'],
   'Unlinks the ids.': ['編號不再相連。', '取消编号的关联。'],
@@ -259,13 +254,10 @@ export const TEXTS = {
   'Withdraws the decision.': ['撤回原有裁定。', '撤回原有裁定。'],
   'Replaces the decision.': ['取代原有裁定。', '取代原有裁定。'],
   'Uses the former picture again.': ['重新啟用原有相片。', '重新启用原有照片。'],
-  'What was stored stays.': ['已登記的資料會保留。', '已登记的数据会保留。'],
   'Bars this id for ten years.': ['禁用此編號十年。', '禁用此编号十年。'],
   'Bars {0} for ten years, and it passes no gate. {1} stays.': ['禁用 {0} 十年，該編號不能通過任何通道。{1} 保留。', '禁用 {0} 十年，该编号不能通过任何通道。{1} 保留。'],
   'Remembers them as look-alikes.': ['記錄兩人只是容貌相似。', '记录两人只是面容相似。'],
   'Changes neither record.': ['兩份檔案均不會更改。', '两份档案均不会更改。'],
-  'If it is one person, and {0} is the right id or was given by mistake, have a registrar merge the two ids instead.':
-    ['如屬同一人，而 {0} 才是正確編號或屬誤發，請改由登記主任合併兩個編號。', '如果是同一人，而 {0} 才是正确编号或属于误发，请改由登记员合并两个编号。'],
   'Refuses this picture for the id.': ['此編號不得使用此相片。', '此编号不得使用此照片。'],
   'Gates refer this id for {0}.': ['此編號 {0}內在通道須轉交人員處理。', '此编号 {0}内在通道须转交人工处理。'],
   'Ends the bar.': ['解除禁用。', '解除禁用。'],
@@ -276,8 +268,6 @@ export const TEXTS = {
   'Clears this candidate, and goes to the next.': ['排除此項疑點，轉到下一名相似人士。', '排除此项疑点，转到下一名相似人员。'],
   'If two officers agree: {0}': ['如兩名人員裁定一致：{0}', '如两名人员裁定一致：{0}'],
   'Yes, this person uses two identities.': ['是，此人使用兩個身分。', '是，此人使用两个身份。'],
-  'Yes, the picture on file shows this person, and may be erased.':
-    ['是，檔案相片確是此人，可以刪除。', '是，档案照片确为此人，可以删除。'],
   'Nothing is decided yet. Read what this finding does, and tick the box if it is right.':
     ['尚未裁定。請細閱此裁定的後果，確認無誤後剔選方格。', '尚未裁定。请阅读此裁定的后果，确认无误后勾选方框。'],
   'If so, compare both documents: name and date of birth must agree, or a change be proven.':
@@ -479,4 +469,34 @@ export const TEXTS = {
   Stop: ['停止', '停止'],
   'This list is incomplete. Continue, or enter more of the id.': ['此名單並不完整。請繼續，或輸入更完整的編號。', '此名单不完整。请继续，或输入更完整的编号。'],
   'Nobody was found.': ['找不到任何人。', '未找到任何人。'],
+  'These pictures of {0} are set aside: {1}. Ask a registrar to move or erase them.':
+    ['{0} 的下列相片已停用：{1}。請登記人員轉移或刪除。', '{0} 的下列照片已停用：{1}。请登记人员转移或删除。'],
+  'The face may be enrolled under another id.': ['此人臉可能已以另一編號登記。', '此人脸可能已以另一编号登记。'],
+  'Replaces the picture on file.': ['取代原有檔案相片。', '取代原有档案照片。'],
+  'The next enrolment replaces the picture on file.': ['下次登記會取代原有檔案相片。', '下次登记会取代原有档案照片。'],
+  'Sets aside what was stored since.': ['停用其後登記的相片。', '停用其后登记的照片。'],
+  'What was stored stays.': ['已登記的資料會保留。', '已登记的数据会保留。'],
+  'If one id was given by mistake, have a registrar merge the two ids instead.':
+    ['如其中一個編號是誤發的，請改由登記人員合併兩個編號。', '如其中一个编号是误发的，请改由登记人员合并两个编号。'],
+  'Yes, the picture on file shows this person, and may be replaced.': ['是，檔案相片是此人，可予取代。', '是，档案照片是此人，可予取代。'],
+  'One person: bar {0}': ['同一人：禁用 {0}', '同一人：禁用 {0}'],
+  '{0} is barred.': ['{0} 已被禁用。', '{0} 已被禁用。'],
+  'Compared with {0}: {1}': ['與 {0} 比對：{1}', '与 {0} 比对：{1}'],
+  'The traveller has gone. Your finding opens no gate, but it still counts.':
+    ['旅客已離開。你的判斷不會開啟通道，但仍然有效。', '旅客已离开。你的判断不会开启通道，但仍然有效。'],
+  'The traveller was no longer waiting, so no gate has opened.': ['旅客已不再等候，因此沒有開啟通道。', '旅客已不再等候，因此没有开启通道。'],
+  'Officers have refused this in case {0}. Only a senior can change that.':
+    ['人員已在個案 {0} 中拒絕此項。只有上級人員可以更改。', '人员已在个案 {0} 中拒绝此项。只有上级人员可以更改。'],
+  'Use again': ['重新啟用', '重新启用'],
+  'Set aside': ['停用', '停用'],
+  'Gates will compare people with this picture again. The service first checks that it shows the person on file.':
+    ['通道會再次使用此相片比對。系統會先核對相片是否檔案中的人。', '通道会再次使用此照片比对。系统会先核对照片是否档案中的人。'],
+  'Gates will no longer compare people with this picture. It is not erased.':
+    ['通道不再使用此相片比對。相片不會被刪除。', '通道不再使用此照片比对。照片不会被删除。'],
+  'The picture is in use again.': ['相片已重新啟用。', '照片已重新启用。'],
+  'The picture is set aside.': ['相片已停用。', '照片已停用。'],
+  'The id is too long. It may have 128 Latin letters, or 42 Chinese characters.':
+    ['編號太長。最多可有 128 個拉丁字母，或 42 個漢字。', '编号太长。最多可有 128 个拉丁字母，或 42 个汉字。'],
+  'Case {0}': ['個案 {0}', '个案 {0}'],
+  'Close': ['關閉', '关闭'],
 };

@@ -39,7 +39,7 @@ interface Subject { gallery: string, subjectId: string }
 type Child = Node | string;
 
 /** The officer's work on a case, kept while the page loads again. The findings count only if the case is still as `seen`. */
-interface Draft { caseId: string, review: boolean, seen: string, findings: (Finding | null)[], note: string }
+interface Draft { caseId: string, review: boolean, seen: string, findings: (Finding | null)[], barred?: string, note: string }
 
 /** The case on the officer's screen. */
 interface Work {
@@ -53,6 +53,8 @@ interface Work {
   capture?: Capture,
   /** One finding, or one for each candidate of a duplicate; undefined until it is chosen. */
   findings: (Finding | undefined)[],
+  /** With SAME about a pair: the id that the officer has chosen to bar. */
+  barred?: string,
   isSending: boolean,
   /** Whether a decision was sent, and the service could not say whether it is stored. */
   mayBeRecorded?: boolean,

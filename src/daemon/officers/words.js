@@ -1,7 +1,7 @@
 // Refusals, times and cases in the officer's words.
 import { inLanguage, t } from './language.js';
 import { linked, marked } from './links.js';
-import { APPLIED, DECIDED, FILE_WRONG, NEW_DOCUMENT, WAITING } from './messages.js';
+import { APPLIED, DECIDED, FILE_WRONG, NEW_DOCUMENT, SAME, WAITING } from './messages.js';
 import { element } from './view.js';
 
 /** @type {Record<string, English>} Other refusals are shown with the service's own text. */
@@ -19,7 +19,7 @@ const REFUSALS = {
   NO_REFERENCE: 'This person is not on file.',
   ID_PATTERN: 'This id does not have the form that the gallery requires.',
   FACES_DIFFER: 'The faces differ.',
-  DUPLICATE: 'The face is enrolled under another id.',
+  DUPLICATE: 'The face may be enrolled under another id.',
   EARLIER_FINDING: 'This person is referred to an officer.',
   NEWER_CAPTURE: 'A newer picture is on file.',
   LEGAL_HOLD: 'A legal hold prevents this.',
@@ -97,7 +97,7 @@ export const isDuplicate = (found) => found.question === 'CASE_QUESTION_DUPLICAT
 /** @type {(found: Case) => string} */
 export const person = (found) => found.subjectId || t('Applicant who is not on file');
 /** @type {(found: Case) => string[]} Whom the photograph of a suspected morph shows beside the applicant, or a pair's other id. */
-export const partners = (found) => (found.isApplication || found.isPair ? found.candidates : []);
+export const partners = (found) => (found.isApplication || found.isPair ? found.candidates.filter((id) => id !== found.subjectId) : []);
 /** @type {(found: { reason?: string }) => string} A newer node may have stored a reason that this one does not know. */
 export const reasonText = (found) => inLanguage(REASONS[found.reason ?? 'REASON_UNSPECIFIED']?.text ?? [t('Referred')]);
 
@@ -113,11 +113,21 @@ export const candidateTexts = (findings, found) => findings.map((finding, i) => 
 /** @type {(found: Case) => Opinion[]} A case that an earlier version decided has its officer and finding, but no opinions. */
 export const opinionsOf = (found) => (found.state === DECIDED && !found.opinions.length ? [{ ...found, givenAt: found.decidedAt }] : found.opinions);
 
+/** @type {(found: Case, opinion: Opinion) => string} */
+function opinionWords(found, { finding, candidateFindings = [], barsCandidate }) {
+  const { subjectId, candidates, isPair } = found;
+  if (!finding)
+    return t('The first finding is hidden until a second officer has decided.');
+  if (isPair && finding === SAME && partners(found).length)
+    return t('One person: bar {0}', marked(barsCandidate ? candidates[0] : subjectId));
+  return candidateFindings.flatMap((one, i) => (isPair || candidates[i] === subjectId ? []
+    : t('Compared with {0}: {1}', marked(candidates[i]), findingText(one, found)))).join('\n') || findingText(finding, found);
+}
+
 /** @type {(found: Case) => HTMLElement[]} Who found what. */
 export function opinionLines(found) {
-  return opinionsOf(found).map(({ officer, rank = 0, givenAt, finding, candidateFindings = [], note = '', isReview }) => {
-    const text = finding ? candidateTexts(candidateFindings, { ...found, candidates: found.candidates.map(marked) }).join('\n') || findingText(finding, found)
-      : t('The first finding is hidden until a second officer has decided.');
+  return opinionsOf(found).map((opinion) => {
+    const { officer, rank = 0, givenAt, note = '', isReview } = opinion, text = opinionWords(found, opinion);
     return element('p', 'opinion', element('strong', '', linked(isReview ? t('On review: {0}', text) : text)), ' ', note && element('q', '', note),
       element('small', '', `${t('{0}, rank {1}', officer, rank)} · ${moment(givenAt)}`));
   });
@@ -131,15 +141,18 @@ export const writePlan = ({ write, subjectId, candidates, gallery }) => t(WRITES
   subjectId, candidates[0], gallery);
 
 /** @type {(found: Case) => string} What the officer has to check beyond the two faces; '' for nothing. */
-export const adviceText = ({ findings, earlierCaseIds, isPair, subjectId }) => [
-  isPair && t('If it is one person, and {0} is the right id or was given by mistake, have a registrar merge the two ids instead.', subjectId),
+export const adviceText = ({ findings, earlierCaseIds, isPair }) => [
+  isPair && t('If one id was given by mistake, have a registrar merge the two ids instead.'),
   findings.includes(NEW_DOCUMENT) && t('If so, compare both documents: name and date of birth must agree, or a change be proven.'),
   findings.includes(FILE_WRONG) && t('If not, the file is wrong only if the document is genuine, shows this person and has exactly this id.'),
   earlierCaseIds.length && t('Check that this is not the face that was refused earlier.'),
 ].filter(Boolean).join(' ');
 
-/** @type {(found: Case) => string} What became of the write; '' if there is none, or if it waits. */
-export function writeResult({ write }) {
+/** @type {(found: Case) => string} What became of the write, and of the id; '' if there is nothing to say yet. */
+export const writeResult = (found) => [aboutWrite(found), found.barsSubject && t('{0} is barred.', found.subjectId)].filter(Boolean).join(' ');
+
+/** @type {(found: Case) => string} */
+function aboutWrite({ write }) {
   const texts = WRITES[write?.kind ?? ''];
   if (!write || !texts || write.state === WAITING)
     return '';
@@ -151,6 +164,9 @@ export function writeResult({ write }) {
     return t('The request was allowed, but could not be carried out: {0}', refusalText(write.cause) || write.cause);
   return t('The request is dropped, and nothing is stored.');
 }
+
+/** @type {(caseId: string) => string} */
+export const finalRefusal = (caseId) => t('Officers have refused this in case {0}. Only a senior can change that.', caseId);
 
 /** @type {(referral: Referral) => boolean} */
 export const isBar = ({ stops }) => stops === 'REFERRAL_STOPS_ENROLMENT';

@@ -30,15 +30,38 @@ static int case_find_bars(struct service_call *call, struct db_txn *txn,
 	return bars_find_elsewhere(call, txn, message->gallery, message->subject_id, out);
 }
 
+/* Raises *rank to a senior's if another case bars the id in this gallery. */
+static int case_rank_own_bars(struct referrals_walk walk, const Biomatch__V1__Case *message,
+			      uint32_t *rank)
+{
+	while (referrals_next(&walk)) {
+		const Biomatch__V1__StandingReferral *bar = referrals_read(&walk);
+
+		if (!referrals_is_of_case(&walk, message->case_id))
+			*rank = MAX(*rank,
+				    case_senior_rank(walk.call, bar ? bar->rank : POLICY_MAX_RANK));
+	}
+	return walk.error;
+}
+
 /* The bar may be newer than the case, and only the officer's purpose says who is a senior. */
 int case_find_rank(struct service_call *call, struct db_txn *txn, const Biomatch__V1__Case *message,
 		   uint32_t *out)
 {
 	struct bars_elsewhere bars;
-	const int error = case_find_bars(call, txn, message, &bars);
+	const char *source = message->write ? pending_source(message) : NULL;
+	int error = case_find_bars(call, txn, message, &bars);
 
 	*out = MAX(message->min_rank, bars.last_ms ? case_senior_rank(call, bars.rank) : 0);
-	return error;
+	if (!error && source)
+		error = case_rank_own_bars(
+			referrals_barring(call, txn, message->write->gallery, source), message,
+			out);
+	/* No finding about a pair lets anybody through. */
+	if (error || !*message->subject_id || message->is_pair)
+		return error;
+	return case_rank_own_bars(
+		referrals_barring(call, txn, message->gallery, message->subject_id), message, out);
 }
 
 /* Notes in the message where the case stands, and what its officer is asked. */
@@ -110,6 +133,7 @@ static void case_hide_first_opinion(Biomatch__V1__Case *message)
 		return;
 	message->opinions[0]->finding = FINDING(UNSPECIFIED);
 	message->opinions[0]->n_candidate_findings = 0;
+	message->opinions[0]->bars_candidate = false;
 	message->opinions[0]->note = (char *)(uintptr_t) "";
 }
 
@@ -118,9 +142,11 @@ static int case_show_latest(struct referrals_walk walk, Biomatch__V1__Case *mess
 {
 	while (referrals_next(&walk)) {
 		Biomatch__V1__StandingReferral *found = referrals_read(&walk);
+		const bool is_own = referrals_is_of_case(&walk, message->case_id);
 
-		if (walk.stops == STOPS(WRITES) && referrals_is_of_case(&walk, message->case_id))
+		if (walk.stops == STOPS(WRITES) && is_own)
 			continue;
+		message->bars_subject |= walk.stops == STOPS(ENROLMENT) && is_own;
 		if (found && (!message->referral ||
 			      case_ms(found->until) >= case_ms(message->referral->until)))
 			message->referral = found;

@@ -121,6 +121,7 @@ static int renew_claim(struct service_call *call, struct db_txn *txn, struct out
 		return error;
 	out->claimed_until = message->claimed_until;
 	out->changed = message->changed;
+	out->overtaken = message->overtaken;
 	outcome->response = &out->base;
 	outcome->is_unlogged = true;
 	return 0;

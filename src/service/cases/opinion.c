@@ -219,6 +219,8 @@ Biomatch__V1__CaseFinding opinion_about(const Biomatch__V1__CaseOpinion *opinion
 
 bool opinion_agrees(const Biomatch__V1__CaseOpinion *one, const Biomatch__V1__CaseOpinion *other)
 {
+	if (one->bars_candidate != other->bars_candidate)
+		return false;
 	for (size_t i = 0; i < one->n_candidate_findings; i++) {
 		if (opinion_about(one, i) != opinion_about(other, i))
 			return false;

@@ -3,18 +3,20 @@
 
 #include "base/clock.h"
 #include "effects.h"
+#include "pair_bar.h"
 #include "policy/galleries.h"
 #include "prospect.h"
 #include "service/matching/standing/referrals.h"
 #include "store/gallery/faces.h"
+#include "withdrawal.h"
 
 /* The facts that are the same for every finding. */
 struct outlook_facts {
 	const Biomatch__V1__Case *message;
-	bool can_write;  /* a write waits, and neither the policy nor a bar rules it out */
-	bool can_bar;    /* a verdict against the person bars the id */
-	bool erases;     /* a verdict for the person erases a stored picture */
-	bool has_stored; /* the verdict under review has let a face in */
+	bool can_write; /* a write waits, and neither the policy nor a bar rules it out */
+	bool can_bar;   /* a verdict against the person bars the id */
+	bool erases;    /* a verdict for the person replaces a stored picture */
+	struct withdrawal withdrawal; /* of the verdict under review */
 };
 
 /* A damaged record counts as empty, so that its case can still be claimed. */
@@ -98,31 +100,16 @@ static int outlook_find_erasure(struct service_call *call, struct db_txn *txn,
 	return 0;
 }
 
-static bool outlook_has_stored(const Biomatch__V1__Case *message, const struct gallery_faces *has)
-{
-	if (!case_allows(message) || message->is_pair || message->finding == FINDING(FILE_WRONG))
-		return false;
-	for (size_t i = 0; i < has->n; i++) {
-		if (has->encounters[i].enrolled_ms >= case_ms(message->decided_at))
-			return true;
-	}
-	return message->write ? message->write->is_stored_face
-			      : message->face.len && message->n_candidates;
-}
-
 /* In this and the next functions, `trial` is the case with the finding as its verdict. */
 static uint32_t outlook_refer_seconds(const struct outlook_facts *facts,
 				      const Biomatch__V1__Case *trial)
 {
-	const int64_t keep_ms = case_id_ms(trial->case_id) - case_ms(trial->opened_at);
 	const bool is_new =
 		!case_refuses(facts->message) || trial->finding != facts->message->finding;
 
-	if (case_is_of_gate(trial))
-		return is_new && effects_is_adverse(trial) ? trial->refer_seconds : 0;
-	if (!facts->has_stored || case_allows(trial))
-		return 0;
-	return trial->refer_seconds ?: (uint32_t)(keep_ms / 1000);
+	if (case_is_of_gate(trial) && is_new && effects_is_adverse(trial) && trial->refer_seconds)
+		return trial->refer_seconds;
+	return case_allows(trial) ? 0 : facts->withdrawal.refer_seconds;
 }
 
 static bool outlook_ends(const Biomatch__V1__Case *trial, bool clears,
@@ -167,20 +154,49 @@ static int outlook_find_end(struct service_call *call, struct db_txn *txn,
 static void outlook_describe(const struct outlook_facts *facts, const Biomatch__V1__Case *trial,
 			     Biomatch__V1__FindingOutlook *out)
 {
-	const bool is_late = trial->overtaken || case_ms(trial->decide_by) <= clock_wall_ms();
+	const Biomatch__V1__Case *now = facts->message;
 	const bool refuses =
 		*trial->subject_id && case_refuses(trial) && !case_refuses(facts->message);
 	const struct step_facts allowed = prospect_of_verdict(trial);
 
 	out->finding = trial->finding;
-	out->passes = allowed.has_passed && !trial->decided_at && !is_late;
+	out->passes = !trial->decided_at && prospect_passes(trial);
 	out->retries = allowed.is_cleared;
 	out->applies_write = facts->can_write && case_allows(trial);
 	out->erases = facts->erases && case_allows(trial) && trial->finding != FINDING(FILE_WRONG);
 	out->bars = refuses && facts->can_bar;
 	out->refuses_picture = refuses && case_matter(trial) != CASE_OF_DUPLICATE &&
-			       !case_is_of_gate(trial) && !facts->has_stored;
+			       !case_is_of_gate(trial) && !facts->withdrawal.refer_seconds;
+	out->sets_aside = !case_allows(trial) && facts->withdrawal.sets_aside;
+	out->puts_back =
+		(!case_allows(trial) && facts->withdrawal.puts_back) ||
+		(now->n_set_aside && trial->finding != now->finding &&
+		 (now->is_pair || now->finding == FINDING(FILE_WRONG) || case_allows(trial)));
 	out->refer_seconds = outlook_refer_seconds(facts, trial);
+}
+
+/* A review that names the other id first puts the subject's pictures back. */
+static int outlook_find_bars(struct service_call *call, struct db_txn *txn,
+			     const Biomatch__V1__Case *pair, Biomatch__V1__FindingOutlook *out)
+{
+	Biomatch__V1__Case trial = *pair;
+	char *other = pair->candidates[0];
+	int error = 0;
+
+	out->can_bar = call_alloc(call, 2 * sizeof(*out->can_bar));
+	if (!out->can_bar)
+		return BM_ENOMEM;
+	trial.candidates = &other;
+	trial.n_opinions = 0;
+	for (int side = 0; !error && side < 2; side++, pair_bar_turn(&trial)) {
+		bool bars;
+
+		error = effects_bars_pair(call, txn, &trial, &bars);
+		if (side ? bars || pair->n_set_aside : bars && !case_refuses(pair))
+			out->can_bar[out->n_can_bar++] = trial.subject_id;
+	}
+	out->bars = out->n_can_bar && !case_refuses(pair);
+	return error == BM_ECORRUPT ? txn->error : error;
 }
 
 int outlook_list(struct service_call *call, struct db_txn *txn, const Biomatch__V1__Case *message,
@@ -189,7 +205,8 @@ int outlook_list(struct service_call *call, struct db_txn *txn, const Biomatch__
 	const bool is_last =
 		message->decided_at || message->n_opinions > 1 || call->purpose->office_of_one;
 	struct outlook_facts facts = {.message = message,
-				      .can_bar = case_matter(message) == CASE_OF_DUPLICATE};
+				      .can_bar = case_matter(message) == CASE_OF_DUPLICATE &&
+						 !message->is_pair};
 	struct gallery_faces has = {0};
 	Biomatch__V1__Case trial = *message;
 	int error = 0;
@@ -202,10 +219,8 @@ int outlook_list(struct service_call *call, struct db_txn *txn, const Biomatch__
 	*out = call_alloc(call, CASE_FINDINGS_MAX * sizeof(**out));
 	if (error || !*out)
 		return error ?: BM_ENOMEM;
-	facts.has_stored = outlook_has_stored(message, &has);
-	error = message->is_pair ? effects_bars_pair(call, txn, message, &facts.can_bar) : 0;
-	if (error == BM_ECORRUPT)
-		error = txn->error;
+	if (withdrawal_is_possible(call, message))
+		facts.withdrawal = withdrawal_foresee(message, &has);
 	trial.n_opinions = 0;
 	for (size_t i = 0; !error && i < message->n_findings; i++) {
 		Biomatch__V1__FindingOutlook *one =
@@ -218,6 +233,9 @@ int outlook_list(struct service_call *call, struct db_txn *txn, const Biomatch__
 		one->needs_agreement = !is_last && (message->needs_second_officer ||
 						    trial.finding == FINDING(FILE_WRONG));
 		error = outlook_find_end(call, txn, &trial, one);
+		if (!error && message->is_pair && !case_is_merged_pair(message) &&
+		    trial.finding == FINDING(SAME))
+			error = outlook_find_bars(call, txn, message, one);
 		(*out)[i] = one;
 	}
 	*n = error ? 0 : message->n_findings;

@@ -44,6 +44,14 @@ struct step_facts prospect_of_verdict(const Biomatch__V1__Case *message)
 					   (case_is_of_gate(message) || message->is_application)};
 }
 
+bool prospect_passes(const Biomatch__V1__Case *message)
+{
+	const int64_t at_ms = message->decided_at ? case_ms(message->decided_at) : clock_wall_ms();
+
+	return !message->write && prospect_of_verdict(message).has_passed && !message->overtaken &&
+	       at_ms <= case_ms(message->decide_by);
+}
+
 /* No verdict gives a barred id its first face, except the review that ends the bar. */
 int prospect_of_write(struct service_call *call, struct db_txn *txn,
 		      const Biomatch__V1__Case *message, bool *can_help)

@@ -15,6 +15,8 @@ Biomatch__V1__CaseState prospect_state(const struct service_call *call,
 				       const Biomatch__V1__Case *message);
 /* Returns what a verdict in time allows. */
 struct step_facts prospect_of_verdict(const Biomatch__V1__Case *message);
+/* Returns whether the finding opens the endpoint of a case without a write, now or when given. */
+bool prospect_passes(const Biomatch__V1__Case *message);
 /* Sets *can_help to false if a bar rules out the case's write. It must be true before. */
 int prospect_of_write(struct service_call *call, struct db_txn *txn,
 		      const Biomatch__V1__Case *message, bool *can_help) BM_MUST_CHECK;

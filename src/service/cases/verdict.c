@@ -2,18 +2,23 @@
 #include "casework.h"
 #include "effects.h"
 #include "opinion.h"
+#include "pair_bar.h"
 #include "pairs.h"
+#include "prospect.h"
 #include "service/core/feature.h"
+#include "service/enrolment/admission/former.h"
 #include "service/enrolment/admission/wrong_file.h"
 #include "service/matching/rates/correction.h"
-#include "store/gallery/faces.h"
+#include "withdrawal.h"
 
 /* The state of a call. */
 struct verdict {
 	struct opinion_request request;
 	const Biomatch__V1__Case *decided; /* NULL if this call has decided nothing */
 	Biomatch__V1__CaseFinding former;  /* 0 except in a review */
+	bool was_allowing;                 /* that former verdict */
 	bool clears_id;
+	char *barred_id; /* as the request names it */
 	struct pending pending;
 };
 
@@ -58,6 +63,8 @@ static int verdict_read(struct service_call *call, struct outcome *outcome)
 	for (size_t i = 0; !error && i < verdict->request.n_candidates; i++)
 		error = case_respell(call, &txn, message,
 				     &verdict->request.candidates[i]->subject_id);
+	if (!error && *verdict->barred_id)
+		error = case_respell(call, &txn, message, &verdict->barred_id);
 	call->uses_stored_faces = !error && verdict_may_allow(call, message);
 	if (call->uses_stored_faces && effects_has_write(message))
 		error = pending_load(call, &txn, message, &verdict->pending);
@@ -90,15 +97,32 @@ static int verdict_correct_file(struct service_call *call, struct db_txn *txn,
 				Biomatch__V1__Case *message)
 {
 	const struct verdict *verdict = call->state;
+	const bool lets_in = !verdict->was_allowing && withdrawal_is_possible(call, message);
+	const bool is_new = verdict->former != message->finding;
+	int error = lets_in ? former_note(call, txn, message) : 0;
 
-	if (verdict->former == message->finding)
-		return 0;
-	if (verdict->former == FINDING(FILE_WRONG))
-		return wrong_file_undo(call, txn, message);
-	if (message->finding != FINDING(FILE_WRONG) || !call->admission ||
+	if (!error && message->n_set_aside &&
+	    (lets_in || (is_new && verdict->former == FINDING(FILE_WRONG))))
+		error = wrong_file_undo(call, txn, message);
+	if (error || !is_new || message->finding != FINDING(FILE_WRONG) || !call->admission ||
 	    verdict->pending.obstacle)
-		return 0;
+		return error;
 	return wrong_file_correct(call, txn, message);
+}
+
+/* The barred id of a pair is its subject. If a review names the other one, the former bar ends. */
+static int verdict_turn_pair(struct service_call *call, struct db_txn *txn,
+			     Biomatch__V1__Case *pair, bool *refused)
+{
+	bool clears;
+	int error;
+
+	pair->finding = FINDING(UNDECIDED);
+	error = effects_apply(call, txn, *refused, NULL, &pair, &clears);
+	pair->finding = FINDING(SAME);
+	pair_bar_turn(pair);
+	*refused = false;
+	return error;
 }
 
 /* Makes the last opinion the decision of the case. */
@@ -107,7 +131,7 @@ static int verdict_reach(struct service_call *call, struct db_txn *txn,
 {
 	Biomatch__V1__Case *message = *decided;
 	const Biomatch__V1__CaseOpinion *opinion = opinion_last(message);
-	const bool refused = case_refuses(message);
+	bool refused = case_refuses(message);
 	struct verdict *verdict = call->state;
 	int error;
 
@@ -120,6 +144,8 @@ static int verdict_reach(struct service_call *call, struct db_txn *txn,
 		message->decided_at = opinion->given_at;
 	error = pairs_learn(call, txn, message, opinion)
 			?: verdict_correct_file(call, txn, message);
+	if (!error && opinion->bars_candidate)
+		error = verdict_turn_pair(call, txn, message, &refused);
 	if (!error && call->admission)
 		error = verdict_pass_document(call, txn, message);
 	if (!error)
@@ -151,6 +177,7 @@ static int decide_case_prepare(struct service_call *call)
 
 	verdict->request = (struct opinion_request){request->finding, request->candidates,
 						    request->n_candidates, request->note, false};
+	verdict->barred_id = request->barred_id;
 	return opinion_prepare(call, &verdict->request);
 }
 
@@ -196,11 +223,13 @@ static int decide_case(struct service_call *call, struct db_txn *txn, struct out
 	if (!error)
 		error = decide_case_check(call, txn, out->decided);
 	if (!error)
-		error = opinion_give(call, &verdict->request, out->decided);
+		error = opinion_give(call, &verdict->request, out->decided)
+				?: pair_bar_choose(call, txn, out->decided, verdict->barred_id);
 	if (!error && !decide_case_pass_on(call, out->decided))
 		error = verdict_reach(call, txn, &out->decided);
 	if (error)
 		return error;
+	out->passes = verdict->decided && prospect_passes(out->decided);
 	outcome->response = &out->base;
 	return case_store(call, txn, out->decided);
 }
@@ -227,74 +256,22 @@ static int review_case_prepare(struct service_call *call)
 
 	verdict->request = (struct opinion_request){request->finding, request->candidates,
 						    request->n_candidates, request->note, true};
+	verdict->barred_id = request->barred_id;
 	return opinion_prepare(call, &verdict->request);
 }
 
-/* Returns whether the last opinion withdraws a finding that allowed an enrolment. */
-static bool review_case_withdraws(const Biomatch__V1__Case *message,
-				  Biomatch__V1__CaseFinding allowing)
+/* An enrolment may also have passed because this case had cleared one of several candidates. */
+static bool review_case_uncleared(const Biomatch__V1__Case *message)
 {
 	const Biomatch__V1__CaseOpinion *before = message->opinions[message->n_opinions - 2],
 					*now = opinion_last(message);
 
-	for (size_t i = 0; i < now->n_candidate_findings; i++) {
+	for (size_t i = 0; !message->is_pair && i < now->n_candidate_findings; i++) {
 		if (case_clears_candidate(opinion_about(before, i)) &&
 		    !case_clears_candidate(opinion_about(now, i)))
 			return true;
 	}
-	return before->finding == allowing && now->finding != allowing;
-}
-
-static int review_case_list_since(struct service_call *call, struct db_txn *txn,
-				  Biomatch__V1__ReviewCaseResponse *out)
-{
-	const Biomatch__V1__Case *message = out->reviewed;
-	struct gallery_faces faces;
-	const int error = gallery_faces(call->service->options.store, txn, message->gallery,
-					message->subject_id, &call->arena, &faces);
-
-	if (error)
-		return error;
-	out->encounters_since = call_alloc(call, (faces.n + 1) * sizeof(*out->encounters_since));
-	if (!out->encounters_since)
-		return BM_ENOMEM;
-	for (size_t i = 0; i < faces.n; i++) {
-		if (faces.encounters[i].enrolled_ms >= case_ms(message->decided_at))
-			out->encounters_since[out->n_encounters_since++] = faces.encounters[i].id;
-	}
-	return 0;
-}
-
-/*
- * A face that was stored on a wrong finding must open no gate. Only a registrar knows whether to
- * merge or to erase it, so its subject is referred meanwhile.
- */
-static int review_case_enrolment(struct service_call *call, struct db_txn *txn,
-				 Biomatch__V1__ReviewCaseResponse *out)
-{
-	const Biomatch__V1__Case *message = out->reviewed;
-	const Biomatch__V1__CaseFinding former = ((struct verdict *)call->state)->former;
-	const Biomatch__V1__CaseFinding allowing = message->question == QUESTION(DUPLICATE)
-							   ? FINDING(DIFFERENT)
-						   : former == FINDING(ENROL) ? former
-									      : FINDING(SAME);
-	/* An encounter that was moved keeps its time of enrolment. */
-	const bool is_move = message->write ? message->write->is_stored_face
-					    : message->face.len && message->n_candidates;
-	const int64_t keep_ms = case_id_ms(message->case_id) - case_ms(message->opened_at);
-	int error;
-
-	/* Those pictures are set aside by now, so the holder need not be referred. */
-	if (former == FINDING(FILE_WRONG) && !case_allows(message))
-		return review_case_list_since(call, txn, out);
-	if (case_allows(message) || !review_case_withdraws(message, allowing))
-		return 0;
-	error = review_case_list_since(call, txn, out);
-	if (error || !(out->n_encounters_since || is_move))
-		return error;
-	return effects_refer(call, txn, message, BIOMATCH__V1__REASON__REASON_UNSPECIFIED,
-			     message->refer_seconds ? INT64_C(1000) * message->refer_seconds
-						    : keep_ms);
+	return false;
 }
 
 /* The change comes first: the other review may also have raised the rank that this one needs. */
@@ -312,20 +289,25 @@ static int review_case(struct service_call *call, struct db_txn *txn, struct out
 {
 	Biomatch__V1__ReviewCaseResponse *out =
 		call_message(call, &biomatch__v1__review_case_response__descriptor);
-	const struct verdict *verdict = call->state;
+	struct verdict *verdict = call->state;
 	int error = out ? case_find_in(call, txn, &out->reviewed) : BM_ENOMEM;
+	bool had_let_in;
 
 	if (!error)
 		error = review_case_check(call, txn, out->reviewed);
 	if (!error)
 		error = opinion_recall(call, out->reviewed);
-	if (!error)
-		error = opinion_give(call, &verdict->request, out->reviewed);
+	if (error)
+		return error;
+	verdict->was_allowing = case_allows(out->reviewed);
+	had_let_in = withdrawal_is_possible(call, out->reviewed);
+	error = opinion_give(call, &verdict->request, out->reviewed)
+			?: pair_bar_choose(call, txn, out->reviewed, verdict->barred_id);
 	if (!error)
 		error = verdict_reach(call, txn, &out->reviewed);
-	if (!error && !case_is_of_gate(out->reviewed) && !out->reviewed->is_pair &&
-	    *out->reviewed->subject_id)
-		error = review_case_enrolment(call, txn, out);
+	if (!error && !case_allows(out->reviewed) &&
+	    (had_let_in || review_case_uncleared(out->reviewed)))
+		error = withdrawal_apply(call, txn, out);
 	if (error)
 		return error;
 	outcome->response = &out->base;

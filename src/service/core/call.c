@@ -72,6 +72,13 @@ int call_fail_case(struct service_call *call, int code, const char *case_id)
 	return code;
 }
 
+int call_fail_refused(struct service_call *call, int code, const char *case_id)
+{
+	call_failf(call, code, NULL, "refused in case %s", case_id);
+	call->error.case_id = case_id;
+	return code;
+}
+
 int call_fail_policy(struct service_call *call, int code, const char *field, char *message)
 {
 	policy_shorten_faults(message, WIRE_MESSAGE_MAX - strlen(bm_error_text(code)) -

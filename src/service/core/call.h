@@ -178,6 +178,8 @@ int call_failf(struct service_call *call, int code, const char *field, const cha
 	__attribute__((format(printf, 4, 5)));
 /* The same for a write that is referred to a case. The id must live as long as the call. */
 int call_fail_case(struct service_call *call, int code, const char *case_id);
+/* The same if that case is decided. */
+int call_fail_refused(struct service_call *call, int code, const char *case_id);
 /* The same with the faults of a policy. It shortens the message to those that fit an error. */
 int call_fail_policy(struct service_call *call, int code, const char *field, char *message);
 

@@ -90,8 +90,8 @@ static bool likeness_is_strict(const struct service_call *call)
 }
 
 /*
- * An account is one person. A serial number is weaker: a person may have several, and two CAs may
- * use the same. So certificates without a staff id have only the name to go by.
+ * An account is one person. A serial number says nothing: a person may have several, and two CAs
+ * may use the same. So certificates without a staff id have only the name to go by.
  */
 static enum likeness likeness_compare(const struct service_call *call,
 				      const struct likeness_person *other)
@@ -106,7 +106,7 @@ static enum likeness likeness_compare(const struct service_call *call,
 		return own.tail.staff_id == other->tail.staff_id ? LIKENESS_SAME : LIKENESS_OTHER;
 	if (are_accounts)
 		return LIKENESS_OTHER;
-	if (own.name == other->name || (own.id && own.id == other->id))
+	if (own.name == other->name)
 		return LIKENESS_SAME;
 	if (likeness_is_strict(call) && (own.tail.words == other->tail.words ||
 					 (!same_method && other->tail.method != LIKENESS_BY_NAME)))

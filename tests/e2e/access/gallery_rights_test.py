@@ -38,7 +38,8 @@ NAMING = {"gallery", "galleries", "case_id"}
 ME = "biomatch://example/test/admin/1"
 PURPOSE = """  - {name: %s, galleries: [%s], legal_basis: test, classes: [admin], priority: lane, operations: [%s], target_fmr: 0.001, target_fpir: 0.1,
      gallery_size: 100, max_candidates: 5, neighbours: off, min_age: 7, senior_rank: 1, attempts: {limit: 1, window: 1h},
-     pictures: files, identify_for: admission, officers: stated, cases: {open: [refer, duplicate], keep: 1h, keep_image: true, refer_for: 1h}%s}
+     pictures: files, identify_for: admission, officers: stated,
+     cases: {open: [refer, duplicate], second_officer: [], keep: 1h, keep_image: true, refer_for: 1h}%s}
 """
 POLICY = ("version: test\ndeployment: example\ngalleries: {secret: {standing: ids}, open: {standing: ids}}\n"
           "purposes:\n" + "".join(PURPOSE % (name, galleries, ", ".join(TOGETHER), more) for name, galleries, more in (

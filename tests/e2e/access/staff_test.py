@@ -105,6 +105,16 @@ class StaffIdTest(Staff):
         desk.does("Admin.ApproveSubjectExport", purpose="office", **self.export)
         self.assertEqual(card("Admin.ExportSubject", **self.export), "APPROVAL_OWN")
 
+    def test_two_cas_may_use_one_serial_number(self):
+        self.cert("ca", self.path("pki/second"))
+        self.write("pki/both.pem", (read(self.path("pki/ca.pem")) + read(self.path("pki/second.pem"))).decode())
+        self.restart("client_ca: pki/ca.pem", "client_ca: pki/both.pem")
+        one, other = Desk(self, self.daemon.port), Desk(self, self.daemon.port)
+        one.client = self.card("one", 4097, "/title=2/CN=Chan", "URI:biomatch://example/test/admin/2")
+        other.client = self.card("other", 4097, "/title=2/CN=Wong", "URI:biomatch://example/test/admin/3", "pki/second")
+        one.does("Admin.ApproveSubjectExport", **self.export)
+        other.does("Admin.ExportSubject", **self.export)
+
     def test_nobody_nameless_changes_records(self):
         desk = self.registrar(2)
         session = self.sign_in(desk.client, "one")

@@ -20,7 +20,7 @@ SWEEP = """  - {name: sweep, legal_basis: test, classes: [admin], operations: [d
 
 class LookAlikesTest(Lanes):
     workers = 1
-    policy = (POLICY.replace("    raw_scores", "    cases: {open: [refer, duplicate], keep: 1h}\n    raw_scores")
+    policy = (POLICY.replace("    raw_scores", "    cases: {open: [refer, duplicate], second_officer: [], keep: 1h}\n    raw_scores")
               + SWEEP + DESK + LOOSE % ("loose", "raw_scores: true")
               + LOOSE % ("fit", "better_fit: true, target_fpir: 0.1, gallery_size: 100, max_candidates: 1, cases: {open: [refer], keep: 1h}"))
 

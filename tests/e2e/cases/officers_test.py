@@ -154,7 +154,7 @@ class PageTest(OfficersTest):
         self.assertAlmostEqual(live["scale"] / kept["scale"], 2, delta=0.25)
         self.assertRegex(live["caption"] + kept["caption"], r"現場拍攝\s+20\d\d-\d\d-\d\d .*檔案相片：fay\s+20\d\d-")
         self.assertEqual((found["aligned"]["beyond"], found["aligned"]["complaints"]), (0, []))
-        self.assertEqual(found["aligned"]["done"], "已記錄 陳大文 對 askew 的裁定：同一人，另有身分。 請求已取消，未有儲存任何資料。")
+        self.assertEqual(found["aligned"]["done"], "已記錄 陳大文 對 askew 的裁定：同一人，另有身分。 請求已取消，未有儲存任何資料。 askew 已被禁用。")
         self.assertEqual(found["card"]["who"], "Ho Mei Ling，职级 4")
         self.assertEqual(found["without rights"]["notice"], "This workplace has no right to work on cases. Ask your administrator.")
         self.assertIn("net::ERR_", found["without certificate"]["error"])
@@ -233,7 +233,7 @@ class TeamTest(OfficersTest):
 class WritesTest(OfficersTest):
     """The script has the assertions. Every case expires after a second."""
     writes = """galleries: [people, others], target_fpir: 0.002, gallery_size: 10, max_candidates: 5, keep_image: true, priority: bulk,
-     cases: {open: [duplicate, faces_differ], within: 1s, keep: 1d, keep_image: true}"""
+     cases: {open: [duplicate, faces_differ], second_officer: [], within: 1s, keep: 1d, keep_image: true}"""
     policy = POLICY + opening("watched", "open: [refer], within: 1s, keep: 1d, keep_image: true, refer_for: 7d") + """    attempts: {limit: 1, window: 1h}
   - {name: desk, legal_basis: test, classes: [admin], operations: [cases], officers: stated, galleries: ["*"],
      pictures_on_file: true, senior_rank: 5, priority: bulk,
@@ -314,7 +314,7 @@ class PairsTest(OfficersTest):
                 purpose="import", gallery="people", subject_id=subject, reference=picture(data)), enrolment.EnrolResponse)
         self.assertEqual(self.ask(self.daemon, "duplicates", "people", "--open-cases"), 0)
         self.browse("officers_pairs.mjs")
-        self.assertEqual(self.lane.verify("fay2", picture(FAY)).reason, common.REASON_NO_REFERENCE)
+        self.assertEqual([self.lane.verify(one, picture(FAY)).reason for one in ("fay", "fay2")], [common.REASON_NO_REFERENCE, 0])
         self.assertEqual(self.lane.verify("ada", picture(self.ada[1])).reason, common.REASON_OTHER_FITS_BETTER)
 
 
@@ -493,9 +493,11 @@ galleries:
         return self.child(subject, "others")
 
     def encounters(self, case):
+        """Returns the ids of all, and each of those in use with a plus before it."""
         try:
-            return {one.encounter_id for one in self.office.call(ENROLMENT + "GetSubject", enrolment.GetSubjectRequest(
-                purpose="desk", gallery=case.gallery, subject_id=case.subject_id), enrolment.GetSubjectResponse).encounters}
+            return {sign + one.encounter_id for one in self.office.call(ENROLMENT + "GetSubject", enrolment.GetSubjectRequest(
+                purpose="desk", gallery=case.gallery, subject_id=case.subject_id), enrolment.GetSubjectResponse).encounters
+                for sign in {"", "+" * (one.status != enrolment.ENCOUNTER_STATUS_INACTIVE)}}
         except grpc.RpcError as error:
             self.assertEqual(error.code(), grpc.StatusCode.NOT_FOUND)
             return set()
@@ -509,11 +511,14 @@ galleries:
         if case.finding:
             self.senior.ask("ReviewCase", case.case_id, finding=finding, note="seen")
         else:
-            if not self.chan.settle(case.case_id, finding).finding:
+            if not (self.senior if case.min_rank > 2 else self.chan).settle(case.case_id, finding).finding:
                 seen.needs_agreement = bool(self.wong.settle(case.case_id, finding).finding)
             step = awaited(self.lane, case.case_id, case.opened_for).result().next.step
             seen.passes, seen.retries = step == common.STEP_GO_ON and not case.HasField("write"), step == common.STEP_CAPTURE_AGAIN
-        seen.applies_write, seen.erases = bool(self.encounters(case) - pictures), bool(pictures - self.encounters(case))
+        come, gone = self.encounters(case) - pictures, pictures - self.encounters(case)
+        seen.applies_write = any(not one.startswith("+") for one in come)
+        seen.erases = bool(gone) and seen.applies_write and finding != cases.CASE_FINDING_FILE_WRONG
+        seen.sets_aside, seen.puts_back = (bool(some) and not seen.applies_write for some in (gone, come))
         after = self.referrals(case)
         begun = {one.stops: one.until.seconds - one.since.seconds for one in after if one not in referrals and one.finding}
         seen.bars = begun.get(cases.REFERRAL_STOPS_ENROLMENT) == 3653 * 86400
@@ -524,9 +529,10 @@ galleries:
 
     def check(self, case, findings):
         """The first finding decides, and a second one is a review."""
-        for officer, name in zip((self.chan, self.senior), findings):
+        first = self.senior if self.chan.get(case).min_rank > 2 else self.chan
+        for is_review, name in zip((False, True), findings):
             finding = getattr(cases, "CASE_FINDING_" + name)
-            claim = officer.ask("ClaimCase", case, review=officer is self.senior)
+            claim = (self.senior if is_review else first).ask("ClaimCase", case, review=is_review)
             self.assertEqual({one.finding: one for one in claim.outlooks}[finding], self.observe(claim.claimed, finding))
         if claim.claimed.candidates and self.encounters(claim.claimed):  # or the next duplicate would have two candidates
             self.office.call(ENROLMENT + "DeleteSubject", enrolment.DeleteSubjectRequest(

@@ -37,7 +37,7 @@ purposes:
   - {{name: counter, legal_basis: test, classes: [admin], operations: [enrol], galleries: [people], pictures: files, keep_image: true, {SEARCH},
      duplicate_check: new_subjects, cases: {{open: [duplicate], keep: 30d, min_rank: 2, second_officer: [duplicate], keep_image: true}}}}
   - {{name: brief, legal_basis: test, classes: [admin], operations: [enrol], galleries: [visitors], pictures: files, {SEARCH},
-     cases: {{open: [duplicate], keep: 1h}}}}
+     cases: {{open: [duplicate], second_officer: [], keep: 1h}}}}
   - {{name: gate, legal_basis: test, classes: [admin], operations: [verify], galleries: ["*"], pictures: files, target_fmr: 0.001}}
 """
 

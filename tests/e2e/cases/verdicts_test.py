@@ -39,7 +39,7 @@ def opening(name, rule="", more=""):
 
 class Verdicts(Served):
     workers = 1
-    policy = (POLICY + MOVES + DESK + DESK.replace("desk", "ranked") + "    senior_rank: 8\n" + opening("watched", "refer_for: 1d")
+    policy = (POLICY + MOVES + DESK + DESK.replace("desk", "ranked") + "    senior_rank: 8\n" + opening("watched", "refer_for: 1d, second_officer: []")
               + opening("unsure").replace("target_fmr: 0.001", "target_fmr: 0.0001\n    refer_fmr: 0.05")
               + opening("counted", more="    attempts: {limit: 1, window: 1h}\n") + opening("urgent", "within: 10m, min_rank: 4")
               + opening("short", "within: 1s") + opening("mild", "refer_for: 1s") + opening("double", "second_officer: [refer]"))
@@ -200,7 +200,8 @@ class Verdicts(Served):
         self.chan.settle(again.case_id, candidates=each(**{second: DIFFERENT, third: DIFFERENT}))
         self.assertEqual(self.apply().outcome, enrolment.ENROL_OUTCOME_CREATED)
         review = self.senior.ask("ReviewCase", again.case_id, note="the ears", candidates=each(**{second: DIFFERENT, third: SAME}))
-        self.assertEqual((review.reviewed.finding, len(review.encounters_since), self.is_referred("twin")), (SAME, 1, True))
+        self.assertEqual((review.reviewed.finding, [one.encounter_id for one in review.reviewed.set_aside]), (SAME, review.encounters_since))
+        self.assertEqual(self.lane.verify("twin", picture(FAY)).reason, common.REASON_NO_REFERENCE)
         self.assertEqual([(sorted(e.reasons), len(e.named_subjects)) for e in self.entries("ReviewCase")], [(["DIFFERENT", "SAME"], 2)])
         self.assertEqual([one.subject_id for one in self.apply().candidates], [third])
         self.cli("subject", "merge", "people", third, second)

@@ -16,7 +16,7 @@ from served import ENROLMENT, PEOPLE, POLICY, Served
 ADA, HER_DOCUMENT, BEA = (f"{PEOPLE}/{name}.jpg" for name in ("ada/01", "ada/02", "bea/01"))
 RULES = """  - {name: kiosk, legal_basis: test, classes: [lane], operations: [enrol, compare, read, update], pictures: files, galleries: [people],
      priority: lane, target_fmr: 0.001, target_fpir: 0.01, gallery_size: 10, max_candidates: 5, attempts: {limit: 2, window: 1h},
-     cases: {open: [duplicate, faces_differ], keep: 1h, refer_for: 1h}}
+     cases: {open: [duplicate, faces_differ], second_officer: [], keep: 1h, refer_for: 1h}}
 galleries:
   people: {standing: cards, duplicate_check: new_subjects}
 """

@@ -18,7 +18,7 @@ from turned import make_pack
 
 PURPOSE = ("  - {name: %s, legal_basis: test, classes: [lane], operations: [verify, enrol, update], pictures: files, galleries: [people], priority: lane,\n"
            "     target_fmr: 0.001, target_fpir: 0.001, gallery_size: 10, max_candidates: 2, max_frames: 2, poor_pictures: compare, %s}\n")
-CASES = "cases: {open: [refer, duplicate], keep: 1h, keep_image: %s}"
+CASES = "cases: {open: [refer, duplicate], second_officer: [], keep: 1h, keep_image: %s}"
 DESK = "  - {name: desk, legal_basis: test, classes: [admin], operations: [cases, image], officers: stated, galleries: [people], priority: bulk}\n"
 FIT = "better_fit: true, target_fpir: 0.1, gallery_size: 100, max_candidates: 1, cases: {open: [refer], keep: 1h, keep_image: portrait}"
 REQUESTS = map(str, itertools.count())

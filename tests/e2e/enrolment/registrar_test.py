@@ -81,7 +81,7 @@ class RegistrarTest(Browsers, Folder, unittest.TestCase):
         pathlib.Path(self.path("phone.jpg")).write_bytes(file.getvalue() + bytes(22 << 20))  # as a phone appends a short video
         bea = person("bea/01")
         save_heic(bea.crop((0, 0, bea.width // 16 * 16, bea.height // 16 * 16)), pathlib.Path(self.path("bea.heic")))
-        for name in ("bea", "elsa", "fay", "gwen"):
+        for name in ("ada", "bea", "elsa", "fay", "gwen"):
             person(name + "/01").save(self.path(name + ".jpg"), quality=95)
         ImageEnhance.Brightness(person("fay/01")).enhance(0.9).save(self.path("fay-again.jpg"), quality=95)
         person("gwen/01").crop((0, 0, person("gwen/01").width * 3 // 5, person("gwen/01").height)).save(self.path("half.jpg"))
@@ -107,8 +107,13 @@ class RegistrarTest(Browsers, Folder, unittest.TestCase):
             self.assertIn(old, policy)
             policy = policy.replace(old, new)
         self.write("policy.yaml", policy)
-        self.biomatch("reload", "--target=localhost:%d" % self.daemon.port, "--ca=" + self.path("pki/ca.pem"),
+        self.biomatch("reload", "--confirm", "--target=localhost:%d" % self.daemon.port, "--ca=" + self.path("pki/ca.pem"),
                       "--cert=" + self.path("pki/admin.pem"), "--key=" + self.path("pki/admin.key"))
+
+    def confirm_duplicate(self, subject):
+        case, = send(self.office, "ListCases", purpose="casework", gallery="people", subject_id=subject).cases
+        send(self.office, "ClaimCase", purpose="casework", case_id=case.case_id)
+        send(self.office, "DecideCase", purpose="casework", case_id=case.case_id, finding="CASE_FINDING_SAME")
 
     def add_ids(self, ids):
         self.change_policy(("\npurposes:\n", DRAWING))

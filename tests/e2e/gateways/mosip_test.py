@@ -173,7 +173,7 @@ class MosipTest(Mosip):
 
 class AdmissionTest(Mosip):
     policy = Mosip.policy.replace(
-        "  - name: mosip\n", "  - name: mosip\n    cases: {open: [duplicate, faces_differ], keep: 1h}\n") + DESK + """galleries:
+        "  - name: mosip\n", "  - name: mosip\n    cases: {open: [duplicate, faces_differ], second_officer: [], keep: 1h}\n") + DESK + """galleries:
   people: {standing: cards, duplicate_check: new_subjects}
   others: {standing: cards}
 """

@@ -11,7 +11,7 @@ from served import retaken
 
 BOTH = ["people", "others"]
 POLICY = Osia.policy.replace("target_fpir: 0.1\n    gallery_size: 100", "target_fpir: 0.002\n    gallery_size: 10")
-CASES = "    cases: {open: [refer, duplicate, faces_differ], keep: 1h, refer_for: 1h}\n"
+CASES = "    cases: {open: [refer, duplicate, faces_differ], second_officer: [], keep: 1h, refer_for: 1h}\n"
 RULES = """    attempts: {limit: 2, window: 1h}
     max_reference_age: {0: 2y, 18: 10y}
   - {name: desk, legal_basis: test, classes: [admin], operations: [cases], officers: stated, galleries: ["*"], priority: bulk}

@@ -9,7 +9,7 @@ import unittest
 
 import support  # noqa: F401
 from harness import own_port, run, wait_for
-from served import read
+from served import PEOPLE, read
 from shipped import Shipped, pages
 
 SECTIONS = "docs/recovery.md#restore-from-a-backup", "docs/recovery.md#a-lost-machine", "docs/runbook.md#a-damaged-record"
@@ -19,14 +19,16 @@ openssl pkey -in backup.key -pubout -out /etc/biomatchd/backup.pub
 biomatch cert endpoint /etc/biomatchd/pki/ca /etc/biomatchd/pki/standby biomatch://example/airport/standby/1
 biomatch reload --purpose=administration
 biomatch gallery create residents --purpose=administration
-for id in K1 K2 K3; do biomatch enrol residents $id document.jpg --purpose=migration; done
+biomatch enrol residents K1 document.jpg --purpose=migration
+biomatch enrol residents K2 {people}/bea/01.jpg --purpose=migration
+biomatch enrol residents K3 {people}/fay/01.jpg --purpose=migration
 mkdir backups siem
 biomatchd --backup=backups/night.backup --key=/etc/biomatchd/backup.pub
 ln -s night.backup backups/newest
 biomatch subject delete residents K1 --purpose=administration
 biomatch subject hold residents K2 "HCAL 2/2026" --purpose=legal-hold
 biomatch audit follow --once --purpose=audit --profile=lee | sed 's/^/Dec 28 12:00:00 one biomatch-audit /' | gzip >siem/syslog.gz
-"""
+""".format(people=PEOPLE)
 LOSS = "systemctl stop biomatchd; rm -r /var/lib/biomatchd/*"
 
 

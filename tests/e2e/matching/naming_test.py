@@ -48,7 +48,8 @@ class Naming(Lanes):
 
 
 class LinkedTest(Naming):
-    policy = (Naming.policy + PURPOSE % ("counter", SEARCH.replace("walk, expect", "enrol, duplicates") + ", cases: {open: [duplicate], keep: 1h}")
+    policy = (Naming.policy + PURPOSE % ("counter", SEARCH.replace("walk, expect", "enrol, duplicates")
+                                          + ", cases: {open: [duplicate], second_officer: [], keep: 1h}")
               + "galleries:\n  people: {standing: all, new_documents: true}\n")
 
     def walked(self):

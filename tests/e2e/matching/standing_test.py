@@ -145,6 +145,16 @@ class StandingTest(Refusals):
             self.expect(answer, "Compare", "photo", probe=probe, reference=picture(reference))
         self.assertNotEqual(word(self.call("Compare", "photo", probe=picture(GWEN), reference=picture(GWEN))), "ATTEMPTS_EXCEEDED")
 
+    def test_without_cases_a_clear_attack_uses_up_the_attempts(self):
+        rule = "operations: [verify], pictures: files, target_fmr: 0.0001, attempts: {limit: 3, window: 1h%s}" + LIVE % ("refer", 0.001)
+        self.write("policy.yaml", self.policy + PURPOSE % ("least", rule % "") + PURPOSE % ("door", rule % ", at: each_endpoint"))
+        self.restart()
+        for purpose, elsewhere in ("least", "ATTEMPTS_EXCEEDED"), ("door", "NO_MATCH"):
+            self.call("Enrol", "import", gallery="apart", subject_id=purpose, reference=picture(GWEN))
+            self.expect("PRESENTATION_ATTACK", "Verify", purpose, gallery="apart", subject_id=purpose, probe=caught())
+            self.expect("ATTEMPTS_EXCEEDED", "Verify", purpose, gallery="apart", subject_id=purpose, probe=picture(GWEN))
+            self.expect(elsewhere, "Verify", purpose, gallery="apart", subject_id=purpose, probe=picture(self.ada[0]), at=self.office)
+
     def test_only_a_clear_attack_refers(self):
         def serve(**purposes):
             self.accept_policy(self.policy + "".join(PURPOSE % (name, GATE % "refer_for: 1h" + LIVE % rule) for name, rule in purposes.items()))

@@ -17,7 +17,7 @@ from served import PEOPLE, picture, read
 GUARDS = "".join(
     "  - {name: %s, legal_basis: test, classes: [admin], galleries: ['*'], priority: lane, target_fmr: 0.001, target_fpir: 0.1, gallery_size: 100,\n"
     "     max_candidates: 5, operations: [verify, enrol, calibrate], pictures: files, %s}\n" % purpose for purpose in (
-        ("guard", "attempts: {limit: 2, window: 1h}, cases: {open: [refer, duplicate], keep: 1d, refer_for: 7d}"),
+        ("guard", "attempts: {limit: 2, window: 1h}, cases: {open: [refer, duplicate], second_officer: [], keep: 1d, refer_for: 7d}"),
         ("learning", "pad: record, pad_bpcer: 0.2, pad_room: 1"))) + "galleries:\n  people: {standing: cards}\n"
 
 

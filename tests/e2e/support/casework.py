@@ -73,7 +73,7 @@ class Officer:
 
 class Cases(Served):
     workers = 1
-    policy = (POLICY + DESK + opening("watched", "open: [refer, duplicate], keep: 1h, min_rank: 2, keep_image: true, refer_for: 1h")
+    policy = (POLICY + DESK + opening("watched", "open: [refer, duplicate], second_officer: [], keep: 1h, min_rank: 2, keep_image: true, refer_for: 1h")
               + opening("unsure", "open: [uncertain], keep: 1h").replace("target_fmr: 0.001", "target_fmr: 0.0001\n    refer_fmr: 0.05")
               + opening("short", "open: [refer], within: 1s, keep: 1h") + opening("brief", "open: [refer], keep: 2s")
               + opening("also", "open: [refer], keep: 1h"))

@@ -43,13 +43,13 @@ class Office(Served):
         self.cert("endpoint", self.path("pki/ca"), self.path("pki/" + name), "biomatch://example/test/" + uri, *person)
         return Client(self, self.daemon.port, name)
 
-    def card(self, name, number, subject, names="URI:biomatch://example/test/officer/9"):
+    def card(self, name, number, subject, names="URI:biomatch://example/test/officer/9", ca="pki/ca"):
         """As the office's own CA would write it."""
         key, request = self.path("pki/%s.key" % name), self.path("request")
         self.write("extensions", "subjectAltName=%s\nextendedKeyUsage=clientAuth\n" % names)
         for command in (["req", "-new", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-utf8", "-subj", subject,
                          "-keyout", key, "-out", request],
-                        ["x509", "-req", "-in", request, "-CA", self.path("pki/ca.pem"), "-CAkey", self.path("pki/ca.key"),
+                        ["x509", "-req", "-in", request, "-CA", self.path(ca + ".pem"), "-CAkey", self.path(ca + ".key"),
                          "-set_serial", str(number), "-extfile", self.path("extensions"), "-out", self.path("pki/%s.pem" % name)]):
             self.assertEqual(run("openssl", *command).returncode, 0)
         return Client(self, self.daemon.port, name)

@@ -15,7 +15,7 @@ const KINDS = {
   barred: ['live kept brought', { i: 'Confirms the decision. The bar stays.', r: 'Enrols the picture. Links the ids. Ends the bar.',
     d: 'Enrols the picture. Ends the bar.', u: 'Withdraws the decision. Ends the bar.' }],
   crossing: ['live brought', { e: 'Enrols the picture. The bar stays.', t: REFUSES, a: REFUSES, u: NOTHING }],
-  mistyped: ['live kept brought', { s: 'Enrols the picture. Erases the picture on file.', d: REFUSES,
+  mistyped: ['live kept brought', { s: 'Enrols the picture. Replaces the picture on file.', d: REFUSES,
     w: `${TWO} Enrols the picture. Sets the one on file aside.`, u: NOTHING }],
   duplicate: ['live kept brought', { i: `${TWO} ${NOTHING} Bars this id for ten years.`, r: `${TWO} Enrols the picture. Links the ids.`,
     d: `${TWO} Enrols the picture.`, u: `${TWO} ${NOTHING}` }],

@@ -86,6 +86,19 @@ async function companion() {
   assert.equal(await want('wait_at_gate', last.id), 'CASE_FINDING_DIFFERENT');
 }
 
+// The next traveller comes to the gate while the officer looks.
+async function travellerLeaves() {
+  const { id } = await want('capture', 'K5550001', 'STRANGER');
+  await want('wait_at_gate', id);
+  await next(2);
+  await says(ho, 'choices', 'Lets the waiting traveller pass.');
+  await want('capture', 'K5550002', 'HOLIDAY');
+  await says(ho, 'notice', 'The traveller has gone.');
+  await says(ho, 'choices', 'Too late to let the traveller pass.');
+  await decide('s', 'same person');
+  assert.equal(await want('wait_at_gate', id), 'CASE_STATE_EXPIRED');
+}
+
 // The light is measured on the screen.
 async function darkCapture() {
   const light = async (id) => want('measure', (await ho.locator(`#${id} .view`).screenshot()).toString('base64'));
@@ -211,4 +224,4 @@ async function attack() {
   await decide('a', '已記錄');
 }
 
-await play(drawFaces, companion, darkCapture, passing, newFace, coveredCamera, history, attack);
+await play(drawFaces, companion, travellerLeaves, darkCapture, passing, newFace, coveredCamera, history, attack);

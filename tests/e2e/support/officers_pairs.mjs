@@ -15,8 +15,10 @@ async function work(name, [first, second]) {
   assert.equal(await text(page, '#question'), 'Do these two ids belong to one person?');
   await says(page, 'choices', 'Bars fay2 for ten years, and it passes no gate. fay stays.');
   await says(page, 'advice', 'merge the two ids');
+  await says(page, 'choices', 'Bars fay for ten years, and it passes no gate. fay2 stays.');
   await fits(page, `pair-${name}`);
-  await press(page, 'i');
+  await press(page, 'j');
+  assert.equal(await text(page, '#chosen'), 'One person: bar fay?');
   await picture(page, `pair-pledge-${name}`);
   await press(page, 'y', 'Enter');
   await says(page, 'done', first);
@@ -27,7 +29,12 @@ async function work(name, [first, second]) {
   await press(page, 'd', 'Enter');
   await says(page, 'done', second);
   await picture(page, `pairs-done-${name}`);
+  if (name === 'Wong') {
+    await page.click('#tab-history');
+    await says(page, 'cases', 'fay is barred.');
+    await says(page, 'cases', 'One person: bar fay\n');
+  }
   await page.close();
 }
 
-await play(() => work('Chan', ['second officer', 'second officer']), () => work('Wong', ['one person, two ids', 'different people']));
+await play(() => work('Chan', ['second officer', 'second officer']), () => work('Wong', ['fay is barred.', 'different people']));

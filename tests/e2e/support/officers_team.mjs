@@ -183,9 +183,10 @@ async function review() {
   await ho.keyboard.type(MARKUP);
   await fits(ho, 'review');
   await press(ho, 'Enter', 'Enter');
-  await says(ho, 'notice', 'gwyn was enrolled after the first decision');
+  await says(ho, 'notice', 'These pictures of gwyn are set aside');
   await hasRows(ho, 1);
-  assert((await rows(ho))[0][3].includes(`On review: gwen: Same person, second identity ${MARKUP}`));
+  assert((await rows(ho))[0][3].includes(`On review: Compared with gwen: Same person, second identity ${MARKUP}`));
+  assert.match((await rows(ho))[0][0], /gwyn is barred\./);
   await wong.clock.fastForward(IDLE_MS);
   await wong.waitForSelector('#paused');
 }

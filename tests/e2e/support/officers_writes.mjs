@@ -107,7 +107,7 @@ async function moveToSecondId() {
   await ho.fill('dialog input', 'second');
   await click('Compare', 'dialog');
   await click('Move', 'dialog');
-  await says(ho, 'notice', 'The face is enrolled under another id. The verdict in case');
+  await says(ho, 'notice', 'The face may be enrolled under another id. The verdict in case');
   await want('use_up_attempts', 'gwen');
   await seek('referrals', 'gwen');
   await lift();

@@ -201,6 +201,7 @@ async function lists() {
   await search('e100');
   await says(chan, 'people', t('Ids that contain “{0}”', 'e100'));
   assert.deepEqual(await listed(), ['E1001', 'E1002', 'E1003', 'E1005']);
+  assert.ok(!(await text(chan, '#records')).includes(t('No record of {0} in: {1}.', 'e100', 'people')));
   await fits('found');
   await chan.click('#people li button');
   await hasRecord('E1001', 1);
@@ -256,6 +257,45 @@ async function duplicateCase() {
   await chan.click('#tab-people');
 }
 
+// A picture is replaced and put back, set aside and used again. Then an id is barred, and the refusal is final.
+async function secondThoughts() {
+  await search('E1001');
+  await click('New photograph');
+  await send('ada.jpg', 'Store');
+  await hasRecord('E1001', 2);
+  await click('Replace');
+  await send('phone.jpg', 'Replace');
+  await until(chan, () => !document.querySelector('dialog'));
+  await click('New photograph');
+  await send('ada.jpg', 'Store');
+  await hasRecord('E1001', 3);
+  for (const [verb, done] of [['Set aside', 'The picture is set aside.'], ['Use again', 'The picture is in use again.']]) {
+    await click(verb);
+    await click(verb, 'dialog');
+    await says(chan, 'done', t(done));
+    await until(chan, () => document.activeElement.id === 'records');
+  }
+  await click('Add a person');
+  await chan.fill('dialog input[type=text]', '陳'.repeat(43));
+  assert.equal(await chan.$eval('dialog input[type=text]', (id) => id.validationMessage), t('The id is too long. It may have 128 Latin letters, or 42 Chinese characters.'));
+  await click('Cancel', 'dialog');
+
+  await add('E1008', 'fay.jpg');
+  await says(chan, 'notice', t('The verdict in case {0} stores it or drops it. Do not send it again.'));
+  await want('confirm_duplicate', 'E1008');
+  await add('E1008', 'fay.jpg');
+  await says(chan, 'notice', t('Officers have refused this in case {0}. Only a senior can change that.'));
+
+  // As in a card office, this registrar may see cases, but has no officer's work.
+  await want('change_policy', ['[enrol, read, list,', '[cases, enrol, read, list,'], ['classes: [admin]\n    operations: [cases]', 'classes: [door]\n    operations: [cases]']);
+  await chan.reload();
+  await add('E1008', 'fay.jpg');
+  await click('Show the case', '#notice');
+  await dialogSays(t('{0} is barred.', 'E1008'));
+  await fits('one-case');
+  await click('Close', 'dialog');
+}
+
 async function fewerRights() {
   const offered = async (...names) => Promise.all(names.map(async (name) => Boolean(await control(name, 'body').count())));
   await want('change_policy', ['[enrol, read, list,', '[read,'], ['pictures: files', 'pictures: attended']);
@@ -264,7 +304,7 @@ async function fewerRights() {
   await says(chan, 'records', t('No record of {0} in: {1}.', 'e100', 'people'));
   assert.deepEqual(await listed(), []);
   await search('E1001');
-  await hasRecord('E1001', 1);
+  await hasRecord('E1001', 3);
   assert.deepEqual(await offered('Add a person', 'New photograph', 'List all', 'Replace'), [false, false, false, true]);
   await click('Replace');
   assert.deepEqual(await offered('Choose a file', 'Use the camera'), [false, true]);
@@ -277,4 +317,4 @@ async function fewerRights() {
   await fits('no-camera');
 }
 
-await play(newColleague, camera, poorPictures, anotherFace, duplicateAndErased, lists, oddIds, duplicateCase, fewerRights);
+await play(newColleague, camera, poorPictures, anotherFace, duplicateAndErased, lists, oddIds, duplicateCase, secondThoughts, fewerRights);

@@ -144,9 +144,20 @@ async function searching() {
 }
 
 async function erasingOnePerson() {
+  const tickAll = () => page.$$eval('#found input', (all) => all.forEach((box) => box.click()));
+  assert.ok(await page.isDisabled('#searched button'));
+  await page.check('#found input >> nth=0');
   await confirming('#searched button', 'dismiss');
-  await confirming('#found button >> nth=0');
+  await confirming('#searched button');
   await says('#searched', /^5 faces found.*Searched 14 faces/);
+  await says('#found', /Score [\d.]+, needed/);
+  await tickAll();
+  await confirming('#searched button');
+  await says('#searched', /^Not found.*Searched 9 faces/);
+  // That includes her face in the picture of a group.
+  await drop('#folder', 'My photos');
+  await says('#searched', /^6 faces found.*Searched 15 faces/);
+  await tickAll();
   await confirming('#searched button');
   await says('#searched', /^Not found.*Searched 9 faces/);
   assert.equal(await page.locator('#folder-faces button').count(), 9);
@@ -173,10 +184,14 @@ async function atTheGate() {
   await page.click('#start-camera');
   await says('#camera-state', 'The browser may not use the camera.');
   await look('refused');
-  for (const name of ['ada', 'bea']) {
-    await page.setInputFiles('#enrol-input', `${name}.jpg`);
-    await says('#enrolled', `${name} is enrolled.`);
-  }
+  const second = await context.newPage();
+  await second.addInitScript((secret) => sessionStorage.setItem('secret', secret), await page.evaluate(() => sessionStorage.getItem('secret')));
+  await second.goto(page.url());
+  await second.waitForSelector('#main');
+  await page.setInputFiles('#enrol-input', ['ada.jpg', 'bea.jpg']);
+  await says('#enrolled', /ada is enrolled.*bea is enrolled/);
+  await second.waitForFunction(() => document.querySelectorAll('#people li').length === 2);
+  await second.close();
   await page.setInputFiles('#enrol-input', 'turned.jpg');
   await says('#enrolled', 'enrolled already, as ada.');
   await page.fill('#name', 'ada');
@@ -213,6 +228,7 @@ async function tickingTheBox() {
   await moveRate('2');
   await tab('gate');
   await says('#checked', 'Asking ticks');
+  assert.deepEqual(await texts('#people .note'), ['portrait stored', 'portrait stored']);
   assert.equal(stored(), 3, 'another rate stores nothing');
   await look('unticked');
   await page.click('#checked >> text=Ask for an officer');
@@ -241,6 +257,7 @@ async function inTheLane() {
   renameSync('two.y4m', 'camera.y4m');
   await page.reload();
   await tab('lane');
+  assert.ok(await page.isHidden('#staffed'));
   await page.click('#start-camera');
   await says('#passages li', /^ada.*1 in 10,000Open/);
   // The film repeats, and after a long stall a repeated frame gets no name. A new stream has not seen it.

@@ -86,18 +86,55 @@ static void test_it_names_groups_although_all_rows_hold(void **state)
 	assert_non_null(strstr(verdict.text, "target), and 30 more."));
 }
 
-static void test_the_people_needed_are_a_near_lower_limit(void **state)
+static uint64_t needed_after(unsigned people)
 {
-	const unsigned needed =
-		(unsigned)verdict_count_needed(&(struct rates_figure){0}, purpose.target_fmr);
+	const struct rates_figure seen = counts_strangers(e.all);
+
+	assert_int_equal(verdict_of_side(&e, 0).level, VERDICT_OPEN);
+	return verdict_count_needed(&seen, people, purpose.target_fmr);
+}
+
+static void test_the_people_needed_settle_the_verdict(void **state)
+{
 	const struct rates_figure at_target = {.rate.rate = purpose.target_fmr};
 
 	(void)state;
-	cross(needed * 3 / 4);
-	assert_int_equal(verdict_of_side(&e, 0).level, VERDICT_OPEN);
-	cross(needed * 2);
-	assert_int_equal(verdict_of_side(&e, 0).level, VERDICT_HOLDS);
-	assert_int_equal(verdict_count_needed(&at_target, purpose.target_fmr), 0);
+	for (unsigned people = 2; people < 90; people += 11) {
+		unsigned needed;
+
+		cross(people);
+		needed = (unsigned)needed_after(people);
+		assert_in_range(needed, people + 1, 400);
+		cross(needed);
+		assert_int_equal(verdict_of_side(&e, 0).level, VERDICT_HOLDS);
+	}
+	assert_int_equal(verdict_count_needed(&at_target, 0, purpose.target_fmr), 0);
+}
+
+/* As many pairs match as one among 24 people would make. */
+static void cross_with_twins(unsigned people)
+{
+	cross(people);
+	for (unsigned pair = 0; pair < people * (people - 1) / (24 * 23); pair++) {
+		const unsigned a = pair % people, b = (a + 1 + pair / people) % people;
+
+		for (int side = 0; side < 2; side++) {
+			count(side ? a : b, side ? b : a, false, -1);
+			count(side ? a : b, side ? b : a, true, 1);
+		}
+	}
+}
+
+static void test_the_people_needed_settle_a_high_rate(void **state)
+{
+	unsigned needed;
+
+	(void)state;
+	cross_with_twins(24);
+	needed = (unsigned)needed_after(24);
+	assert_in_range(needed, 25, 2000);
+	cross_with_twins(needed);
+	assert_int_equal(verdict_of_side(&e, 0).level, VERDICT_MISSED);
 }
 
 static void test_an_impostor_of_the_second_run_comes_first(void **state)
@@ -123,7 +160,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_a_false_match_never_improves_it),
 		cmocka_unit_test(test_it_names_groups_although_all_rows_hold),
-		cmocka_unit_test(test_the_people_needed_are_a_near_lower_limit),
+		cmocka_unit_test(test_the_people_needed_settle_the_verdict),
+		cmocka_unit_test(test_the_people_needed_settle_a_high_rate),
 		cmocka_unit_test(test_an_impostor_of_the_second_run_comes_first),
 	};
 

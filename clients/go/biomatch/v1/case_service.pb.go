@@ -514,7 +514,10 @@ type CaseOpinion struct {
 	// What the officer wrote.
 	Note string `protobuf:"bytes,8,opt,name=note,proto3" json:"note,omitempty"`
 	// Whether it is a senior's review of the decision.
-	IsReview      bool `protobuf:"varint,9,opt,name=is_review,json=isReview,proto3" json:"is_review,omitempty"`
+	IsReview bool `protobuf:"varint,9,opt,name=is_review,json=isReview,proto3" json:"is_review,omitempty"`
+	// With SAME about a pair: the officer would bar the case's candidate, and not its subject. It is hidden like the
+	// finding.
+	BarsCandidate bool `protobuf:"varint,10,opt,name=bars_candidate,json=barsCandidate,proto3" json:"bars_candidate,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -608,6 +611,13 @@ func (x *CaseOpinion) GetNote() string {
 func (x *CaseOpinion) GetIsReview() bool {
 	if x != nil {
 		return x.IsReview
+	}
+	return false
+}
+
+func (x *CaseOpinion) GetBarsCandidate() bool {
+	if x != nil {
+		return x.BarsCandidate
 	}
 	return false
 }
@@ -1153,6 +1163,79 @@ func (x *SetAside) GetEncounterId() string {
 	return ""
 }
 
+// For the service alone: a picture that was in use when a verdict let a face in.
+type FormerPicture struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The case's gallery, or one that shares its ids.
+	Gallery string `protobuf:"bytes,1,opt,name=gallery,proto3" json:"gallery,omitempty"`
+	// The encounter.
+	EncounterId string `protobuf:"bytes,2,opt,name=encounter_id,json=encounterId,proto3" json:"encounter_id,omitempty"`
+	// When the picture was enrolled, in milliseconds since 1970.
+	EnrolledMs int64 `protobuf:"varint,3,opt,name=enrolled_ms,json=enrolledMs,proto3" json:"enrolled_ms,omitempty"`
+	// When it was to expire, likewise.
+	ExpiresMs     int64 `protobuf:"varint,4,opt,name=expires_ms,json=expiresMs,proto3" json:"expires_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FormerPicture) Reset() {
+	*x = FormerPicture{}
+	mi := &file_biomatch_v1_case_service_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FormerPicture) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FormerPicture) ProtoMessage() {}
+
+func (x *FormerPicture) ProtoReflect() protoreflect.Message {
+	mi := &file_biomatch_v1_case_service_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FormerPicture.ProtoReflect.Descriptor instead.
+func (*FormerPicture) Descriptor() ([]byte, []int) {
+	return file_biomatch_v1_case_service_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *FormerPicture) GetGallery() string {
+	if x != nil {
+		return x.Gallery
+	}
+	return ""
+}
+
+func (x *FormerPicture) GetEncounterId() string {
+	if x != nil {
+		return x.EncounterId
+	}
+	return ""
+}
+
+func (x *FormerPicture) GetEnrolledMs() int64 {
+	if x != nil {
+		return x.EnrolledMs
+	}
+	return 0
+}
+
+func (x *FormerPicture) GetExpiresMs() int64 {
+	if x != nil {
+		return x.ExpiresMs
+	}
+	return 0
+}
+
 // A decision that an officer makes.
 type Case struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1282,20 +1365,26 @@ type Case struct {
 	// With `earlier_case_ids`: whether SAME ends those referrals for this person. That needs a face that matches
 	// the one on file, and none of the refused ones.
 	SameFreesHolder bool `protobuf:"varint,74,opt,name=same_frees_holder,json=sameFreesHolder,proto3" json:"same_frees_holder,omitempty"`
-	// The pictures that FILE_WRONG, or SAME about a pair, has set aside. A review that withdraws it puts them back.
+	// The pictures that the verdict has set aside: FILE_WRONG, SAME about a pair, or a review that takes a stored face
+	// out of use. A review that withdraws that verdict puts them back.
 	SetAside []*SetAside `protobuf:"bytes,75,rep,name=set_aside,json=setAside,proto3" json:"set_aside,omitempty"`
 	// The subject's other ids, from findings of NEW_DOCUMENT.
 	LinkedIds []string `protobuf:"bytes,76,rep,name=linked_ids,json=linkedIds,proto3" json:"linked_ids,omitempty"`
-	// Whether it is about two subjects who are both on file (OpenDuplicateCase). The subject is the one with the later
-	// first picture, and its picture on file takes the place of the capture. SAME bars that id, and sets its pictures aside.
-	IsPair        bool `protobuf:"varint,95,opt,name=is_pair,json=isPair,proto3" json:"is_pair,omitempty"`
+	// Whether it is about two subjects who are both on file (OpenDuplicateCase). The subject's picture on file
+	// takes the place of the capture. SAME bars the id that the officers name, and sets its pictures aside. That id
+	// is the subject from then on.
+	IsPair bool `protobuf:"varint,95,opt,name=is_pair,json=isPair,proto3" json:"is_pair,omitempty"`
+	// For the service alone: the pictures that a review would put into use again.
+	Former []*FormerPicture `protobuf:"bytes,96,rep,name=former,proto3" json:"former,omitempty"`
+	// Whether the verdict of this case bars its subject now.
+	BarsSubject   bool `protobuf:"varint,97,opt,name=bars_subject,json=barsSubject,proto3" json:"bars_subject,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Case) Reset() {
 	*x = Case{}
-	mi := &file_biomatch_v1_case_service_proto_msgTypes[6]
+	mi := &file_biomatch_v1_case_service_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1307,7 +1396,7 @@ func (x *Case) String() string {
 func (*Case) ProtoMessage() {}
 
 func (x *Case) ProtoReflect() protoreflect.Message {
-	mi := &file_biomatch_v1_case_service_proto_msgTypes[6]
+	mi := &file_biomatch_v1_case_service_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1320,7 +1409,7 @@ func (x *Case) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Case.ProtoReflect.Descriptor instead.
 func (*Case) Descriptor() ([]byte, []int) {
-	return file_biomatch_v1_case_service_proto_rawDescGZIP(), []int{6}
+	return file_biomatch_v1_case_service_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Case) GetCaseId() string {
@@ -1722,6 +1811,20 @@ func (x *Case) GetIsPair() bool {
 	return false
 }
 
+func (x *Case) GetFormer() []*FormerPicture {
+	if x != nil {
+		return x.Former
+	}
+	return nil
+}
+
+func (x *Case) GetBarsSubject() bool {
+	if x != nil {
+		return x.BarsSubject
+	}
+	return false
+}
+
 // Asks for the verdict in a case.
 type AwaitCaseRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1741,7 +1844,7 @@ type AwaitCaseRequest struct {
 
 func (x *AwaitCaseRequest) Reset() {
 	*x = AwaitCaseRequest{}
-	mi := &file_biomatch_v1_case_service_proto_msgTypes[7]
+	mi := &file_biomatch_v1_case_service_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1753,7 +1856,7 @@ func (x *AwaitCaseRequest) String() string {
 func (*AwaitCaseRequest) ProtoMessage() {}
 
 func (x *AwaitCaseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_biomatch_v1_case_service_proto_msgTypes[7]
+	mi := &file_biomatch_v1_case_service_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1766,7 +1869,7 @@ func (x *AwaitCaseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitCaseRequest.ProtoReflect.Descriptor instead.
 func (*AwaitCaseRequest) Descriptor() ([]byte, []int) {
-	return file_biomatch_v1_case_service_proto_rawDescGZIP(), []int{7}
+	return file_biomatch_v1_case_service_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *AwaitCaseRequest) GetPurpose() string {
@@ -1820,7 +1923,7 @@ type AwaitCaseResponse struct {
 
 func (x *AwaitCaseResponse) Reset() {
 	*x = AwaitCaseResponse{}
-	mi := &file_biomatch_v1_case_service_proto_msgTypes[8]
+	mi := &file_biomatch_v1_case_service_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1832,7 +1935,7 @@ func (x *AwaitCaseResponse) String() string {
 func (*AwaitCaseResponse) ProtoMessage() {}
 
 func (x *AwaitCaseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_biomatch_v1_case_service_proto_msgTypes[8]
+	mi := &file_biomatch_v1_case_service_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1845,7 +1948,7 @@ func (x *AwaitCaseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitCaseResponse.ProtoReflect.Descriptor instead.
 func (*AwaitCaseResponse) Descriptor() ([]byte, []int) {
-	return file_biomatch_v1_case_service_proto_rawDescGZIP(), []int{8}
+	return file_biomatch_v1_case_service_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *AwaitCaseResponse) GetState() CaseState {
@@ -1927,7 +2030,7 @@ type ListCasesRequest struct {
 
 func (x *ListCasesRequest) Reset() {
 	*x = ListCasesRequest{}
-	mi := &file_biomatch_v1_case_service_proto_msgTypes[9]
+	mi := &file_biomatch_v1_case_service_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1939,7 +2042,7 @@ func (x *ListCasesRequest) String() string {
 func (*ListCasesRequest) ProtoMessage() {}
 
 func (x *ListCasesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_biomatch_v1_case_service_proto_msgTypes[9]
+	mi := &file_biomatch_v1_case_service_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1952,7 +2055,7 @@ func (x *ListCasesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCasesRequest.ProtoReflect.Descriptor instead.
 func (*ListCasesRequest) Descriptor() ([]byte, []int) {
-	return file_biomatch_v1_case_service_proto_rawDescGZIP(), []int{9}
+	return file_biomatch_v1_case_service_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ListCasesRequest) GetPurpose() string {
@@ -2070,7 +2173,7 @@ type ListCasesResponse struct {
 
 func (x *ListCasesResponse) Reset() {
 	*x = ListCasesResponse{}
-	mi := &file_biomatch_v1_case_service_proto_msgTypes[10]
+	mi := &file_biomatch_v1_case_service_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2082,7 +2185,7 @@ func (x *ListCasesResponse) String() string {
 func (*ListCasesResponse) ProtoMessage() {}
 
 func (x *ListCasesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_biomatch_v1_case_service_proto_msgTypes[10]
+	mi := &file_biomatch_v1_case_service_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2095,7 +2198,7 @@ func (x *ListCasesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCasesResponse.ProtoReflect.Descriptor instead.
 func (*ListCasesResponse) Descriptor() ([]byte, []int) {
-	return file_biomatch_v1_case_service_proto_rawDescGZIP(), []int{10}
+	return file_biomatch_v1_case_service_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ListCasesResponse) GetCases() []*Case {
@@ -2183,7 +2286,7 @@ type GetCaseRequest struct {
 
 func (x *GetCaseRequest) Reset() {
 	*x = GetCaseRequest{}
-	mi := &file_biomatch_v1_case_service_proto_msgTypes[11]
+	mi := &file_biomatch_v1_case_service_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2195,7 +2298,7 @@ func (x *GetCaseRequest) String() string {
 func (*GetCaseRequest) ProtoMessage() {}
 
 func (x *GetCaseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_biomatch_v1_case_service_proto_msgTypes[11]
+	mi := &file_biomatch_v1_case_service_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2208,7 +2311,7 @@ func (x *GetCaseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetCaseRequest.ProtoReflect.Descriptor instead.
 func (*GetCaseRequest) Descriptor() ([]byte, []int) {
-	return file_biomatch_v1_case_service_proto_rawDescGZIP(), []int{11}
+	return file_biomatch_v1_case_service_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *GetCaseRequest) GetPurpose() string {
@@ -2250,7 +2353,7 @@ type GetCaseResponse struct {
 
 func (x *GetCaseResponse) Reset() {
 	*x = GetCaseResponse{}
-	mi := &file_biomatch_v1_case_service_proto_msgTypes[12]
+	mi := &file_biomatch_v1_case_service_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2262,7 +2365,7 @@ func (x *GetCaseResponse) String() string {
 func (*GetCaseResponse) ProtoMessage() {}
 
 func (x *GetCaseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_biomatch_v1_case_service_proto_msgTypes[12]
+	mi := &file_biomatch_v1_case_service_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2275,7 +2378,7 @@ func (x *GetCaseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetCaseResponse.ProtoReflect.Descriptor instead.
 func (*GetCaseResponse) Descriptor() ([]byte, []int) {
-	return file_biomatch_v1_case_service_proto_rawDescGZIP(), []int{12}
+	return file_biomatch_v1_case_service_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *GetCaseResponse) GetFound() *Case {
@@ -2334,7 +2437,7 @@ type GetCasePictureRequest struct {
 
 func (x *GetCasePictureRequest) Reset() {
 	*x = GetCasePictureRequest{}
-	mi := &file_biomatch_v1_case_service_proto_msgTypes[13]
+	mi := &file_biomatch_v1_case_service_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2346,7 +2449,7 @@ func (x *GetCasePictureRequest) String() string {
 func (*GetCasePictureRequest) ProtoMessage() {}
 
 func (x *GetCasePictureRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_biomatch_v1_case_service_proto_msgTypes[13]
+	mi := &file_biomatch_v1_case_service_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2359,7 +2462,7 @@ func (x *GetCasePictureRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetCasePictureRequest.ProtoReflect.Descriptor instead.
 func (*GetCasePictureRequest) Descriptor() ([]byte, []int) {
-	return file_biomatch_v1_case_service_proto_rawDescGZIP(), []int{13}
+	return file_biomatch_v1_case_service_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *GetCasePictureRequest) GetPurpose() string {
@@ -2442,7 +2545,7 @@ type GetCasePictureResponse struct {
 
 func (x *GetCasePictureResponse) Reset() {
 	*x = GetCasePictureResponse{}
-	mi := &file_biomatch_v1_case_service_proto_msgTypes[14]
+	mi := &file_biomatch_v1_case_service_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2454,7 +2557,7 @@ func (x *GetCasePictureResponse) String() string {
 func (*GetCasePictureResponse) ProtoMessage() {}
 
 func (x *GetCasePictureResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_biomatch_v1_case_service_proto_msgTypes[14]
+	mi := &file_biomatch_v1_case_service_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2467,7 +2570,7 @@ func (x *GetCasePictureResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetCasePictureResponse.ProtoReflect.Descriptor instead.
 func (*GetCasePictureResponse) Descriptor() ([]byte, []int) {
-	return file_biomatch_v1_case_service_proto_rawDescGZIP(), []int{14}
+	return file_biomatch_v1_case_service_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *GetCasePictureResponse) GetData() []byte {
@@ -2528,7 +2631,7 @@ type ClaimCaseRequest struct {
 
 func (x *ClaimCaseRequest) Reset() {
 	*x = ClaimCaseRequest{}
-	mi := &file_biomatch_v1_case_service_proto_msgTypes[15]
+	mi := &file_biomatch_v1_case_service_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2540,7 +2643,7 @@ func (x *ClaimCaseRequest) String() string {
 func (*ClaimCaseRequest) ProtoMessage() {}
 
 func (x *ClaimCaseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_biomatch_v1_case_service_proto_msgTypes[15]
+	mi := &file_biomatch_v1_case_service_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2553,7 +2656,7 @@ func (x *ClaimCaseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimCaseRequest.ProtoReflect.Descriptor instead.
 func (*ClaimCaseRequest) Descriptor() ([]byte, []int) {
-	return file_biomatch_v1_case_service_proto_rawDescGZIP(), []int{15}
+	return file_biomatch_v1_case_service_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ClaimCaseRequest) GetPurpose() string {
@@ -2633,7 +2736,8 @@ type FindingOutlook struct {
 	Retries bool `protobuf:"varint,4,opt,name=retries,proto3" json:"retries,omitempty"`
 	// The case's write is applied, unless another check stops it.
 	AppliesWrite bool `protobuf:"varint,5,opt,name=applies_write,json=appliesWrite,proto3" json:"applies_write,omitempty"`
-	// A stored picture is erased: by the write or, after Verify, by the counter's next Enrol. No review brings it back.
+	// A stored picture is replaced: by the write or, after Verify, by the counter's next Enrol. It is erased with the
+	// case, and a review can put it into use again until then.
 	Erases bool `protobuf:"varint,6,opt,name=erases,proto3" json:"erases,omitempty"`
 	// The id is barred for ten years, as a second identity.
 	Bars bool `protobuf:"varint,7,opt,name=bars,proto3" json:"bars,omitempty"`
@@ -2642,14 +2746,20 @@ type FindingOutlook struct {
 	// For how long gates then refer the id, in seconds; 0 if no referral begins.
 	ReferSeconds uint32 `protobuf:"varint,9,opt,name=refer_seconds,json=referSeconds,proto3" json:"refer_seconds,omitempty"`
 	// The case's `referral` no longer stops this person. Other referrals may.
-	EndsReferral  bool `protobuf:"varint,10,opt,name=ends_referral,json=endsReferral,proto3" json:"ends_referral,omitempty"`
+	EndsReferral bool `protobuf:"varint,10,opt,name=ends_referral,json=endsReferral,proto3" json:"ends_referral,omitempty"`
+	// A review: the pictures that were stored by the former verdict, or since, are set aside.
+	SetsAside bool `protobuf:"varint,11,opt,name=sets_aside,json=setsAside,proto3" json:"sets_aside,omitempty"`
+	// A review: pictures that the former verdict has taken out of use are in use again.
+	PutsBack bool `protobuf:"varint,12,opt,name=puts_back,json=putsBack,proto3" json:"puts_back,omitempty"`
+	// SAME about a pair: those of its ids that would be barred if `barred_id` names them. A person keeps one id.
+	CanBar        []string `protobuf:"bytes,13,rep,name=can_bar,json=canBar,proto3" json:"can_bar,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *FindingOutlook) Reset() {
 	*x = FindingOutlook{}
-	mi := &file_biomatch_v1_case_service_proto_msgTypes[16]
+	mi := &file_biomatch_v1_case_service_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2661,7 +2771,7 @@ func (x *FindingOutlook) String() string {
 func (*FindingOutlook) ProtoMessage() {}
 
 func (x *FindingOutlook) ProtoReflect() protoreflect.Message {
-	mi := &file_biomatch_v1_case_service_proto_msgTypes[16]
+	mi := &file_biomatch_v1_case_service_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2674,7 +2784,7 @@ func (x *FindingOutlook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindingOutlook.ProtoReflect.Descriptor instead.
 func (*FindingOutlook) Descriptor() ([]byte, []int) {
-	return file_biomatch_v1_case_service_proto_rawDescGZIP(), []int{16}
+	return file_biomatch_v1_case_service_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *FindingOutlook) GetFinding() CaseFinding {
@@ -2747,6 +2857,27 @@ func (x *FindingOutlook) GetEndsReferral() bool {
 	return false
 }
 
+func (x *FindingOutlook) GetSetsAside() bool {
+	if x != nil {
+		return x.SetsAside
+	}
+	return false
+}
+
+func (x *FindingOutlook) GetPutsBack() bool {
+	if x != nil {
+		return x.PutsBack
+	}
+	return false
+}
+
+func (x *FindingOutlook) GetCanBar() []string {
+	if x != nil {
+		return x.CanBar
+	}
+	return nil
+}
+
 // The case is the officer's until claimed_until. Claim it again for more time.
 type ClaimCaseResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2762,7 +2893,7 @@ type ClaimCaseResponse struct {
 
 func (x *ClaimCaseResponse) Reset() {
 	*x = ClaimCaseResponse{}
-	mi := &file_biomatch_v1_case_service_proto_msgTypes[17]
+	mi := &file_biomatch_v1_case_service_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2774,7 +2905,7 @@ func (x *ClaimCaseResponse) String() string {
 func (*ClaimCaseResponse) ProtoMessage() {}
 
 func (x *ClaimCaseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_biomatch_v1_case_service_proto_msgTypes[17]
+	mi := &file_biomatch_v1_case_service_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2787,7 +2918,7 @@ func (x *ClaimCaseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimCaseResponse.ProtoReflect.Descriptor instead.
 func (*ClaimCaseResponse) Descriptor() ([]byte, []int) {
-	return file_biomatch_v1_case_service_proto_rawDescGZIP(), []int{17}
+	return file_biomatch_v1_case_service_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ClaimCaseResponse) GetClaimed() *Case {
@@ -2838,7 +2969,7 @@ type NextCaseRequest struct {
 
 func (x *NextCaseRequest) Reset() {
 	*x = NextCaseRequest{}
-	mi := &file_biomatch_v1_case_service_proto_msgTypes[18]
+	mi := &file_biomatch_v1_case_service_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2850,7 +2981,7 @@ func (x *NextCaseRequest) String() string {
 func (*NextCaseRequest) ProtoMessage() {}
 
 func (x *NextCaseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_biomatch_v1_case_service_proto_msgTypes[18]
+	mi := &file_biomatch_v1_case_service_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2863,7 +2994,7 @@ func (x *NextCaseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NextCaseRequest.ProtoReflect.Descriptor instead.
 func (*NextCaseRequest) Descriptor() ([]byte, []int) {
-	return file_biomatch_v1_case_service_proto_rawDescGZIP(), []int{18}
+	return file_biomatch_v1_case_service_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *NextCaseRequest) GetPurpose() string {
@@ -2944,7 +3075,7 @@ type NextCaseResponse struct {
 
 func (x *NextCaseResponse) Reset() {
 	*x = NextCaseResponse{}
-	mi := &file_biomatch_v1_case_service_proto_msgTypes[19]
+	mi := &file_biomatch_v1_case_service_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2956,7 +3087,7 @@ func (x *NextCaseResponse) String() string {
 func (*NextCaseResponse) ProtoMessage() {}
 
 func (x *NextCaseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_biomatch_v1_case_service_proto_msgTypes[19]
+	mi := &file_biomatch_v1_case_service_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2969,7 +3100,7 @@ func (x *NextCaseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NextCaseResponse.ProtoReflect.Descriptor instead.
 func (*NextCaseResponse) Descriptor() ([]byte, []int) {
-	return file_biomatch_v1_case_service_proto_rawDescGZIP(), []int{19}
+	return file_biomatch_v1_case_service_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *NextCaseResponse) GetClaimed() *Case {
@@ -3014,7 +3145,7 @@ type RenewClaimRequest struct {
 
 func (x *RenewClaimRequest) Reset() {
 	*x = RenewClaimRequest{}
-	mi := &file_biomatch_v1_case_service_proto_msgTypes[20]
+	mi := &file_biomatch_v1_case_service_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3026,7 +3157,7 @@ func (x *RenewClaimRequest) String() string {
 func (*RenewClaimRequest) ProtoMessage() {}
 
 func (x *RenewClaimRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_biomatch_v1_case_service_proto_msgTypes[20]
+	mi := &file_biomatch_v1_case_service_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3039,7 +3170,7 @@ func (x *RenewClaimRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewClaimRequest.ProtoReflect.Descriptor instead.
 func (*RenewClaimRequest) Descriptor() ([]byte, []int) {
-	return file_biomatch_v1_case_service_proto_rawDescGZIP(), []int{20}
+	return file_biomatch_v1_case_service_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *RenewClaimRequest) GetPurpose() string {
@@ -3090,14 +3221,16 @@ type RenewClaimResponse struct {
 	// Until when nobody else can claim the case.
 	ClaimedUntil *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=claimed_until,json=claimedUntil,proto3" json:"claimed_until,omitempty"`
 	// As in Case: a capture has joined. Claim the case again, and show its new picture.
-	Changed       bool `protobuf:"varint,2,opt,name=changed,proto3" json:"changed,omitempty"`
+	Changed bool `protobuf:"varint,2,opt,name=changed,proto3" json:"changed,omitempty"`
+	// As in Case: the traveller has gone, so the verdict opens no gate.
+	Overtaken     bool `protobuf:"varint,3,opt,name=overtaken,proto3" json:"overtaken,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RenewClaimResponse) Reset() {
 	*x = RenewClaimResponse{}
-	mi := &file_biomatch_v1_case_service_proto_msgTypes[21]
+	mi := &file_biomatch_v1_case_service_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3109,7 +3242,7 @@ func (x *RenewClaimResponse) String() string {
 func (*RenewClaimResponse) ProtoMessage() {}
 
 func (x *RenewClaimResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_biomatch_v1_case_service_proto_msgTypes[21]
+	mi := &file_biomatch_v1_case_service_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3122,7 +3255,7 @@ func (x *RenewClaimResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewClaimResponse.ProtoReflect.Descriptor instead.
 func (*RenewClaimResponse) Descriptor() ([]byte, []int) {
-	return file_biomatch_v1_case_service_proto_rawDescGZIP(), []int{21}
+	return file_biomatch_v1_case_service_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *RenewClaimResponse) GetClaimedUntil() *timestamppb.Timestamp {
@@ -3135,6 +3268,13 @@ func (x *RenewClaimResponse) GetClaimedUntil() *timestamppb.Timestamp {
 func (x *RenewClaimResponse) GetChanged() bool {
 	if x != nil {
 		return x.Changed
+	}
+	return false
+}
+
+func (x *RenewClaimResponse) GetOvertaken() bool {
+	if x != nil {
+		return x.Overtaken
 	}
 	return false
 }
@@ -3160,7 +3300,7 @@ type ReleaseCaseRequest struct {
 
 func (x *ReleaseCaseRequest) Reset() {
 	*x = ReleaseCaseRequest{}
-	mi := &file_biomatch_v1_case_service_proto_msgTypes[22]
+	mi := &file_biomatch_v1_case_service_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3172,7 +3312,7 @@ func (x *ReleaseCaseRequest) String() string {
 func (*ReleaseCaseRequest) ProtoMessage() {}
 
 func (x *ReleaseCaseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_biomatch_v1_case_service_proto_msgTypes[22]
+	mi := &file_biomatch_v1_case_service_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3185,7 +3325,7 @@ func (x *ReleaseCaseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseCaseRequest.ProtoReflect.Descriptor instead.
 func (*ReleaseCaseRequest) Descriptor() ([]byte, []int) {
-	return file_biomatch_v1_case_service_proto_rawDescGZIP(), []int{22}
+	return file_biomatch_v1_case_service_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ReleaseCaseRequest) GetPurpose() string {
@@ -3243,7 +3383,7 @@ type ReleaseCaseResponse struct {
 
 func (x *ReleaseCaseResponse) Reset() {
 	*x = ReleaseCaseResponse{}
-	mi := &file_biomatch_v1_case_service_proto_msgTypes[23]
+	mi := &file_biomatch_v1_case_service_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3255,7 +3395,7 @@ func (x *ReleaseCaseResponse) String() string {
 func (*ReleaseCaseResponse) ProtoMessage() {}
 
 func (x *ReleaseCaseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_biomatch_v1_case_service_proto_msgTypes[23]
+	mi := &file_biomatch_v1_case_service_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3268,7 +3408,7 @@ func (x *ReleaseCaseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseCaseResponse.ProtoReflect.Descriptor instead.
 func (*ReleaseCaseResponse) Descriptor() ([]byte, []int) {
-	return file_biomatch_v1_case_service_proto_rawDescGZIP(), []int{23}
+	return file_biomatch_v1_case_service_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ReleaseCaseResponse) GetReleased() *Case {
@@ -3309,6 +3449,9 @@ type DecideCaseRequest struct {
 	// The case's `revision` that the officer has seen; 0 for the one that the last claim returned. If the case
 	// has another one by now, the call fails with CASE_CHANGED.
 	Revision uint32 `protobuf:"varint,9,opt,name=revision,proto3" json:"revision,omitempty"`
+	// With SAME about a pair: the id to bar, which is the case's subject or its candidate. If it is empty, the id with
+	// the later first picture is barred. If the dates are unknown or equal, the call then fails with FIELD_MISSING.
+	BarredId string `protobuf:"bytes,10,opt,name=barred_id,json=barredId,proto3" json:"barred_id,omitempty"`
 	// From FinishSignIn, if the officer has signed in with the provider.
 	Session       string `protobuf:"bytes,14,opt,name=session,proto3" json:"session,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -3317,7 +3460,7 @@ type DecideCaseRequest struct {
 
 func (x *DecideCaseRequest) Reset() {
 	*x = DecideCaseRequest{}
-	mi := &file_biomatch_v1_case_service_proto_msgTypes[24]
+	mi := &file_biomatch_v1_case_service_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3329,7 +3472,7 @@ func (x *DecideCaseRequest) String() string {
 func (*DecideCaseRequest) ProtoMessage() {}
 
 func (x *DecideCaseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_biomatch_v1_case_service_proto_msgTypes[24]
+	mi := &file_biomatch_v1_case_service_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3342,7 +3485,7 @@ func (x *DecideCaseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecideCaseRequest.ProtoReflect.Descriptor instead.
 func (*DecideCaseRequest) Descriptor() ([]byte, []int) {
-	return file_biomatch_v1_case_service_proto_rawDescGZIP(), []int{24}
+	return file_biomatch_v1_case_service_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *DecideCaseRequest) GetPurpose() string {
@@ -3408,6 +3551,13 @@ func (x *DecideCaseRequest) GetRevision() uint32 {
 	return 0
 }
 
+func (x *DecideCaseRequest) GetBarredId() string {
+	if x != nil {
+		return x.BarredId
+	}
+	return ""
+}
+
 func (x *DecideCaseRequest) GetSession() string {
 	if x != nil {
 		return x.Session
@@ -3420,6 +3570,8 @@ type DecideCaseResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The case: DECIDED, or OPEN if it needs a further officer.
 	Decided *Case `protobuf:"bytes,1,opt,name=decided,proto3" json:"decided,omitempty"`
+	// Whether the verdict lets the person pass who waits at the endpoint of a case without a write.
+	Passes bool `protobuf:"varint,2,opt,name=passes,proto3" json:"passes,omitempty"`
 	// The entry that this call left in the audit log.
 	Receipt       *Receipt `protobuf:"bytes,15,opt,name=receipt,proto3" json:"receipt,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -3428,7 +3580,7 @@ type DecideCaseResponse struct {
 
 func (x *DecideCaseResponse) Reset() {
 	*x = DecideCaseResponse{}
-	mi := &file_biomatch_v1_case_service_proto_msgTypes[25]
+	mi := &file_biomatch_v1_case_service_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3440,7 +3592,7 @@ func (x *DecideCaseResponse) String() string {
 func (*DecideCaseResponse) ProtoMessage() {}
 
 func (x *DecideCaseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_biomatch_v1_case_service_proto_msgTypes[25]
+	mi := &file_biomatch_v1_case_service_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3453,7 +3605,7 @@ func (x *DecideCaseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecideCaseResponse.ProtoReflect.Descriptor instead.
 func (*DecideCaseResponse) Descriptor() ([]byte, []int) {
-	return file_biomatch_v1_case_service_proto_rawDescGZIP(), []int{25}
+	return file_biomatch_v1_case_service_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *DecideCaseResponse) GetDecided() *Case {
@@ -3461,6 +3613,13 @@ func (x *DecideCaseResponse) GetDecided() *Case {
 		return x.Decided
 	}
 	return nil
+}
+
+func (x *DecideCaseResponse) GetPasses() bool {
+	if x != nil {
+		return x.Passes
+	}
+	return false
 }
 
 func (x *DecideCaseResponse) GetReceipt() *Receipt {
@@ -3492,6 +3651,8 @@ type ReviewCaseRequest struct {
 	// The case's `revision` that the officer has seen. If the case has another one by now, as after another
 	// senior's review, the call fails with CASE_CHANGED. With 0, the review replaces whatever finding the case has.
 	Revision uint32 `protobuf:"varint,9,opt,name=revision,proto3" json:"revision,omitempty"`
+	// As in DecideCase. If it is empty, a review that confirms SAME keeps the barred id.
+	BarredId string `protobuf:"bytes,10,opt,name=barred_id,json=barredId,proto3" json:"barred_id,omitempty"`
 	// From FinishSignIn, if the officer has signed in with the provider.
 	Session       string `protobuf:"bytes,14,opt,name=session,proto3" json:"session,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -3500,7 +3661,7 @@ type ReviewCaseRequest struct {
 
 func (x *ReviewCaseRequest) Reset() {
 	*x = ReviewCaseRequest{}
-	mi := &file_biomatch_v1_case_service_proto_msgTypes[26]
+	mi := &file_biomatch_v1_case_service_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3512,7 +3673,7 @@ func (x *ReviewCaseRequest) String() string {
 func (*ReviewCaseRequest) ProtoMessage() {}
 
 func (x *ReviewCaseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_biomatch_v1_case_service_proto_msgTypes[26]
+	mi := &file_biomatch_v1_case_service_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3525,7 +3686,7 @@ func (x *ReviewCaseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewCaseRequest.ProtoReflect.Descriptor instead.
 func (*ReviewCaseRequest) Descriptor() ([]byte, []int) {
-	return file_biomatch_v1_case_service_proto_rawDescGZIP(), []int{26}
+	return file_biomatch_v1_case_service_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ReviewCaseRequest) GetPurpose() string {
@@ -3591,6 +3752,13 @@ func (x *ReviewCaseRequest) GetRevision() uint32 {
 	return 0
 }
 
+func (x *ReviewCaseRequest) GetBarredId() string {
+	if x != nil {
+		return x.BarredId
+	}
+	return ""
+}
+
 func (x *ReviewCaseRequest) GetSession() string {
 	if x != nil {
 		return x.Session
@@ -3603,8 +3771,9 @@ type ReviewCaseResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The case with its new decision.
 	Reviewed *Case `protobuf:"bytes,1,opt,name=reviewed,proto3" json:"reviewed,omitempty"`
-	// If the review withdraws a finding that allowed an enrolment: the subject's encounters that were stored
-	// since. They stay, for a registrar to merge or erase, and the subject is referred at every gate.
+	// If the review withdraws a finding that allowed an enrolment: the subject's encounters in the case's gallery
+	// that were stored by it or since. They are set aside, for a registrar to move or erase. If no former picture is left
+	// in use, the subject is also referred at every gate.
 	EncountersSince []string `protobuf:"bytes,2,rep,name=encounters_since,json=encountersSince,proto3" json:"encounters_since,omitempty"`
 	// The entry that this call left in the audit log.
 	Receipt       *Receipt `protobuf:"bytes,15,opt,name=receipt,proto3" json:"receipt,omitempty"`
@@ -3614,7 +3783,7 @@ type ReviewCaseResponse struct {
 
 func (x *ReviewCaseResponse) Reset() {
 	*x = ReviewCaseResponse{}
-	mi := &file_biomatch_v1_case_service_proto_msgTypes[27]
+	mi := &file_biomatch_v1_case_service_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3626,7 +3795,7 @@ func (x *ReviewCaseResponse) String() string {
 func (*ReviewCaseResponse) ProtoMessage() {}
 
 func (x *ReviewCaseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_biomatch_v1_case_service_proto_msgTypes[27]
+	mi := &file_biomatch_v1_case_service_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3639,7 +3808,7 @@ func (x *ReviewCaseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewCaseResponse.ProtoReflect.Descriptor instead.
 func (*ReviewCaseResponse) Descriptor() ([]byte, []int) {
-	return file_biomatch_v1_case_service_proto_rawDescGZIP(), []int{27}
+	return file_biomatch_v1_case_service_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ReviewCaseResponse) GetReviewed() *Case {
@@ -3684,7 +3853,7 @@ type ListReferralsRequest struct {
 
 func (x *ListReferralsRequest) Reset() {
 	*x = ListReferralsRequest{}
-	mi := &file_biomatch_v1_case_service_proto_msgTypes[28]
+	mi := &file_biomatch_v1_case_service_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3696,7 +3865,7 @@ func (x *ListReferralsRequest) String() string {
 func (*ListReferralsRequest) ProtoMessage() {}
 
 func (x *ListReferralsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_biomatch_v1_case_service_proto_msgTypes[28]
+	mi := &file_biomatch_v1_case_service_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3709,7 +3878,7 @@ func (x *ListReferralsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListReferralsRequest.ProtoReflect.Descriptor instead.
 func (*ListReferralsRequest) Descriptor() ([]byte, []int) {
-	return file_biomatch_v1_case_service_proto_rawDescGZIP(), []int{28}
+	return file_biomatch_v1_case_service_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ListReferralsRequest) GetPurpose() string {
@@ -3769,7 +3938,7 @@ type ListReferralsResponse struct {
 
 func (x *ListReferralsResponse) Reset() {
 	*x = ListReferralsResponse{}
-	mi := &file_biomatch_v1_case_service_proto_msgTypes[29]
+	mi := &file_biomatch_v1_case_service_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3781,7 +3950,7 @@ func (x *ListReferralsResponse) String() string {
 func (*ListReferralsResponse) ProtoMessage() {}
 
 func (x *ListReferralsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_biomatch_v1_case_service_proto_msgTypes[29]
+	mi := &file_biomatch_v1_case_service_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3794,7 +3963,7 @@ func (x *ListReferralsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListReferralsResponse.ProtoReflect.Descriptor instead.
 func (*ListReferralsResponse) Descriptor() ([]byte, []int) {
-	return file_biomatch_v1_case_service_proto_rawDescGZIP(), []int{29}
+	return file_biomatch_v1_case_service_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ListReferralsResponse) GetReferrals() []*StandingReferral {
@@ -3841,7 +4010,7 @@ type LiftReferralRequest struct {
 
 func (x *LiftReferralRequest) Reset() {
 	*x = LiftReferralRequest{}
-	mi := &file_biomatch_v1_case_service_proto_msgTypes[30]
+	mi := &file_biomatch_v1_case_service_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3853,7 +4022,7 @@ func (x *LiftReferralRequest) String() string {
 func (*LiftReferralRequest) ProtoMessage() {}
 
 func (x *LiftReferralRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_biomatch_v1_case_service_proto_msgTypes[30]
+	mi := &file_biomatch_v1_case_service_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3866,7 +4035,7 @@ func (x *LiftReferralRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LiftReferralRequest.ProtoReflect.Descriptor instead.
 func (*LiftReferralRequest) Descriptor() ([]byte, []int) {
-	return file_biomatch_v1_case_service_proto_rawDescGZIP(), []int{30}
+	return file_biomatch_v1_case_service_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *LiftReferralRequest) GetPurpose() string {
@@ -3929,7 +4098,7 @@ type LiftReferralResponse struct {
 
 func (x *LiftReferralResponse) Reset() {
 	*x = LiftReferralResponse{}
-	mi := &file_biomatch_v1_case_service_proto_msgTypes[31]
+	mi := &file_biomatch_v1_case_service_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3941,7 +4110,7 @@ func (x *LiftReferralResponse) String() string {
 func (*LiftReferralResponse) ProtoMessage() {}
 
 func (x *LiftReferralResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_biomatch_v1_case_service_proto_msgTypes[31]
+	mi := &file_biomatch_v1_case_service_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3954,7 +4123,7 @@ func (x *LiftReferralResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LiftReferralResponse.ProtoReflect.Descriptor instead.
 func (*LiftReferralResponse) Descriptor() ([]byte, []int) {
-	return file_biomatch_v1_case_service_proto_rawDescGZIP(), []int{31}
+	return file_biomatch_v1_case_service_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *LiftReferralResponse) GetReceipt() *Receipt {
@@ -3993,7 +4162,7 @@ type UndoCameraRequest struct {
 
 func (x *UndoCameraRequest) Reset() {
 	*x = UndoCameraRequest{}
-	mi := &file_biomatch_v1_case_service_proto_msgTypes[32]
+	mi := &file_biomatch_v1_case_service_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4005,7 +4174,7 @@ func (x *UndoCameraRequest) String() string {
 func (*UndoCameraRequest) ProtoMessage() {}
 
 func (x *UndoCameraRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_biomatch_v1_case_service_proto_msgTypes[32]
+	mi := &file_biomatch_v1_case_service_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4018,7 +4187,7 @@ func (x *UndoCameraRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoCameraRequest.ProtoReflect.Descriptor instead.
 func (*UndoCameraRequest) Descriptor() ([]byte, []int) {
-	return file_biomatch_v1_case_service_proto_rawDescGZIP(), []int{32}
+	return file_biomatch_v1_case_service_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *UndoCameraRequest) GetPurpose() string {
@@ -4110,7 +4279,7 @@ type UndoCameraResponse struct {
 
 func (x *UndoCameraResponse) Reset() {
 	*x = UndoCameraResponse{}
-	mi := &file_biomatch_v1_case_service_proto_msgTypes[33]
+	mi := &file_biomatch_v1_case_service_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4122,7 +4291,7 @@ func (x *UndoCameraResponse) String() string {
 func (*UndoCameraResponse) ProtoMessage() {}
 
 func (x *UndoCameraResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_biomatch_v1_case_service_proto_msgTypes[33]
+	mi := &file_biomatch_v1_case_service_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4135,7 +4304,7 @@ func (x *UndoCameraResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoCameraResponse.ProtoReflect.Descriptor instead.
 func (*UndoCameraResponse) Descriptor() ([]byte, []int) {
-	return file_biomatch_v1_case_service_proto_rawDescGZIP(), []int{33}
+	return file_biomatch_v1_case_service_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *UndoCameraResponse) GetSuspicions() uint32 {
@@ -4188,7 +4357,7 @@ type LookAlikes struct {
 
 func (x *LookAlikes) Reset() {
 	*x = LookAlikes{}
-	mi := &file_biomatch_v1_case_service_proto_msgTypes[34]
+	mi := &file_biomatch_v1_case_service_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4200,7 +4369,7 @@ func (x *LookAlikes) String() string {
 func (*LookAlikes) ProtoMessage() {}
 
 func (x *LookAlikes) ProtoReflect() protoreflect.Message {
-	mi := &file_biomatch_v1_case_service_proto_msgTypes[34]
+	mi := &file_biomatch_v1_case_service_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4213,7 +4382,7 @@ func (x *LookAlikes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LookAlikes.ProtoReflect.Descriptor instead.
 func (*LookAlikes) Descriptor() ([]byte, []int) {
-	return file_biomatch_v1_case_service_proto_rawDescGZIP(), []int{34}
+	return file_biomatch_v1_case_service_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *LookAlikes) GetOfficer() string {
@@ -4254,7 +4423,7 @@ type LinkedIds struct {
 
 func (x *LinkedIds) Reset() {
 	*x = LinkedIds{}
-	mi := &file_biomatch_v1_case_service_proto_msgTypes[35]
+	mi := &file_biomatch_v1_case_service_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4266,7 +4435,7 @@ func (x *LinkedIds) String() string {
 func (*LinkedIds) ProtoMessage() {}
 
 func (x *LinkedIds) ProtoReflect() protoreflect.Message {
-	mi := &file_biomatch_v1_case_service_proto_msgTypes[35]
+	mi := &file_biomatch_v1_case_service_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4279,7 +4448,7 @@ func (x *LinkedIds) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkedIds.ProtoReflect.Descriptor instead.
 func (*LinkedIds) Descriptor() ([]byte, []int) {
-	return file_biomatch_v1_case_service_proto_rawDescGZIP(), []int{35}
+	return file_biomatch_v1_case_service_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *LinkedIds) GetSubjectId() string {
@@ -4335,7 +4504,7 @@ type SetLookAlikesRequest struct {
 
 func (x *SetLookAlikesRequest) Reset() {
 	*x = SetLookAlikesRequest{}
-	mi := &file_biomatch_v1_case_service_proto_msgTypes[36]
+	mi := &file_biomatch_v1_case_service_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4347,7 +4516,7 @@ func (x *SetLookAlikesRequest) String() string {
 func (*SetLookAlikesRequest) ProtoMessage() {}
 
 func (x *SetLookAlikesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_biomatch_v1_case_service_proto_msgTypes[36]
+	mi := &file_biomatch_v1_case_service_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4360,7 +4529,7 @@ func (x *SetLookAlikesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetLookAlikesRequest.ProtoReflect.Descriptor instead.
 func (*SetLookAlikesRequest) Descriptor() ([]byte, []int) {
-	return file_biomatch_v1_case_service_proto_rawDescGZIP(), []int{36}
+	return file_biomatch_v1_case_service_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *SetLookAlikesRequest) GetPurpose() string {
@@ -4430,7 +4599,7 @@ type SetLookAlikesResponse struct {
 
 func (x *SetLookAlikesResponse) Reset() {
 	*x = SetLookAlikesResponse{}
-	mi := &file_biomatch_v1_case_service_proto_msgTypes[37]
+	mi := &file_biomatch_v1_case_service_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4442,7 +4611,7 @@ func (x *SetLookAlikesResponse) String() string {
 func (*SetLookAlikesResponse) ProtoMessage() {}
 
 func (x *SetLookAlikesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_biomatch_v1_case_service_proto_msgTypes[37]
+	mi := &file_biomatch_v1_case_service_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4455,7 +4624,7 @@ func (x *SetLookAlikesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetLookAlikesResponse.ProtoReflect.Descriptor instead.
 func (*SetLookAlikesResponse) Descriptor() ([]byte, []int) {
-	return file_biomatch_v1_case_service_proto_rawDescGZIP(), []int{37}
+	return file_biomatch_v1_case_service_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *SetLookAlikesResponse) GetReceipt() *Receipt {
@@ -4469,7 +4638,7 @@ var File_biomatch_v1_case_service_proto protoreflect.FileDescriptor
 
 const file_biomatch_v1_case_service_proto_rawDesc = "" +
 	"\n" +
-	"\x1ebiomatch/v1/case_service.proto\x12\vbiomatch.v1\x1a\x18biomatch/v1/common.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xdd\x02\n" +
+	"\x1ebiomatch/v1/case_service.proto\x12\vbiomatch.v1\x1a\x18biomatch/v1/common.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x84\x03\n" +
 	"\vCaseOpinion\x12\x18\n" +
 	"\aofficer\x18\x01 \x01(\tR\aofficer\x12\x1f\n" +
 	"\vofficer_key\x18\x02 \x01(\tR\n" +
@@ -4480,7 +4649,9 @@ const file_biomatch_v1_case_service_proto_rawDesc = "" +
 	"\afinding\x18\x06 \x01(\x0e2\x18.biomatch.v1.CaseFindingR\afinding\x12G\n" +
 	"\x12candidate_findings\x18\a \x03(\x0e2\x18.biomatch.v1.CaseFindingR\x11candidateFindings\x12\x12\n" +
 	"\x04note\x18\b \x01(\tR\x04note\x12\x1b\n" +
-	"\tis_review\x18\t \x01(\bR\bisReview\"e\n" +
+	"\tis_review\x18\t \x01(\bR\bisReview\x12%\n" +
+	"\x0ebars_candidate\x18\n" +
+	" \x01(\bR\rbarsCandidate\"e\n" +
 	"\x10CandidateFinding\x12\x1d\n" +
 	"\n" +
 	"subject_id\x18\x01 \x01(\tR\tsubjectId\x122\n" +
@@ -4535,7 +4706,14 @@ const file_biomatch_v1_case_service_proto_rawDesc = "" +
 	"\fface_differs\x18\f \x01(\bR\vfaceDiffers\"G\n" +
 	"\bSetAside\x12\x18\n" +
 	"\agallery\x18\x01 \x01(\tR\agallery\x12!\n" +
-	"\fencounter_id\x18\x02 \x01(\tR\vencounterId\"\xd7\x11\n" +
+	"\fencounter_id\x18\x02 \x01(\tR\vencounterId\"\x8c\x01\n" +
+	"\rFormerPicture\x12\x18\n" +
+	"\agallery\x18\x01 \x01(\tR\agallery\x12!\n" +
+	"\fencounter_id\x18\x02 \x01(\tR\vencounterId\x12\x1f\n" +
+	"\venrolled_ms\x18\x03 \x01(\x03R\n" +
+	"enrolledMs\x12\x1d\n" +
+	"\n" +
+	"expires_ms\x18\x04 \x01(\x03R\texpiresMs\"\xae\x12\n" +
 	"\x04Case\x12\x17\n" +
 	"\acase_id\x18\x01 \x01(\tR\x06caseId\x12,\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x16.biomatch.v1.CaseStateR\x05state\x12\x1d\n" +
@@ -4604,7 +4782,9 @@ const file_biomatch_v1_case_service_proto_rawDesc = "" +
 	"\tset_aside\x18K \x03(\v2\x15.biomatch.v1.SetAsideR\bsetAside\x12\x1d\n" +
 	"\n" +
 	"linked_ids\x18L \x03(\tR\tlinkedIds\x12\x17\n" +
-	"\ais_pair\x18_ \x01(\bR\x06isPair\"\x97\x01\n" +
+	"\ais_pair\x18_ \x01(\bR\x06isPair\x122\n" +
+	"\x06former\x18` \x03(\v2\x1a.biomatch.v1.FormerPictureR\x06former\x12!\n" +
+	"\fbars_subject\x18a \x01(\bR\vbarsSubject\"\x97\x01\n" +
 	"\x10AwaitCaseRequest\x12\x18\n" +
 	"\apurpose\x18\x01 \x01(\tR\apurpose\x12\x17\n" +
 	"\acase_id\x18\x02 \x01(\tR\x06caseId\x127\n" +
@@ -4687,7 +4867,7 @@ const file_biomatch_v1_case_service_proto_rawDesc = "" +
 	"\rclaim_seconds\x18\x06 \x01(\rR\fclaimSeconds\x12\x1b\n" +
 	"\ttake_over\x18\a \x01(\bR\btakeOver\x12\x16\n" +
 	"\x06review\x18\b \x01(\bR\x06review\x12\x18\n" +
-	"\asession\x18\x0e \x01(\tR\asession\"\xe3\x02\n" +
+	"\asession\x18\x0e \x01(\tR\asession\"\xb8\x03\n" +
 	"\x0eFindingOutlook\x122\n" +
 	"\afinding\x18\x01 \x01(\x0e2\x18.biomatch.v1.CaseFindingR\afinding\x12'\n" +
 	"\x0fneeds_agreement\x18\x02 \x01(\bR\x0eneedsAgreement\x12\x16\n" +
@@ -4699,7 +4879,11 @@ const file_biomatch_v1_case_service_proto_rawDesc = "" +
 	"\x0frefuses_picture\x18\b \x01(\bR\x0erefusesPicture\x12#\n" +
 	"\rrefer_seconds\x18\t \x01(\rR\freferSeconds\x12#\n" +
 	"\rends_referral\x18\n" +
-	" \x01(\bR\fendsReferral\"\xa9\x01\n" +
+	" \x01(\bR\fendsReferral\x12\x1d\n" +
+	"\n" +
+	"sets_aside\x18\v \x01(\bR\tsetsAside\x12\x1b\n" +
+	"\tputs_back\x18\f \x01(\bR\bputsBack\x12\x17\n" +
+	"\acan_bar\x18\r \x03(\tR\x06canBar\"\xa9\x01\n" +
 	"\x11ClaimCaseResponse\x12+\n" +
 	"\aclaimed\x18\x01 \x01(\v2\x11.biomatch.v1.CaseR\aclaimed\x127\n" +
 	"\boutlooks\x18\x02 \x03(\v2\x1b.biomatch.v1.FindingOutlookR\boutlooks\x12.\n" +
@@ -4726,10 +4910,11 @@ const file_biomatch_v1_case_service_proto_rawDesc = "" +
 	"\aofficer\x18\x04 \x01(\tR\aofficer\x12\x12\n" +
 	"\x04rank\x18\x05 \x01(\rR\x04rank\x12#\n" +
 	"\rclaim_seconds\x18\x06 \x01(\rR\fclaimSeconds\x12\x18\n" +
-	"\asession\x18\x0e \x01(\tR\asession\"o\n" +
+	"\asession\x18\x0e \x01(\tR\asession\"\x8d\x01\n" +
 	"\x12RenewClaimResponse\x12?\n" +
 	"\rclaimed_until\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\fclaimedUntil\x12\x18\n" +
-	"\achanged\x18\x02 \x01(\bR\achanged\"\xae\x01\n" +
+	"\achanged\x18\x02 \x01(\bR\achanged\x12\x1c\n" +
+	"\tovertaken\x18\x03 \x01(\bR\tovertaken\"\xae\x01\n" +
 	"\x12ReleaseCaseRequest\x12\x18\n" +
 	"\apurpose\x18\x01 \x01(\tR\apurpose\x12\x1d\n" +
 	"\n" +
@@ -4740,7 +4925,7 @@ const file_biomatch_v1_case_service_proto_rawDesc = "" +
 	"\asession\x18\x0e \x01(\tR\asession\"t\n" +
 	"\x13ReleaseCaseResponse\x12-\n" +
 	"\breleased\x18\x01 \x01(\v2\x11.biomatch.v1.CaseR\breleased\x12.\n" +
-	"\areceipt\x18\x0f \x01(\v2\x14.biomatch.v1.ReceiptR\areceipt\"\xd0\x02\n" +
+	"\areceipt\x18\x0f \x01(\v2\x14.biomatch.v1.ReceiptR\areceipt\"\xed\x02\n" +
 	"\x11DecideCaseRequest\x12\x18\n" +
 	"\apurpose\x18\x01 \x01(\tR\apurpose\x12\x1d\n" +
 	"\n" +
@@ -4753,11 +4938,14 @@ const file_biomatch_v1_case_service_proto_rawDesc = "" +
 	"\n" +
 	"candidates\x18\b \x03(\v2\x1d.biomatch.v1.CandidateFindingR\n" +
 	"candidates\x12\x1a\n" +
-	"\brevision\x18\t \x01(\rR\brevision\x12\x18\n" +
-	"\asession\x18\x0e \x01(\tR\asession\"q\n" +
+	"\brevision\x18\t \x01(\rR\brevision\x12\x1b\n" +
+	"\tbarred_id\x18\n" +
+	" \x01(\tR\bbarredId\x12\x18\n" +
+	"\asession\x18\x0e \x01(\tR\asession\"\x89\x01\n" +
 	"\x12DecideCaseResponse\x12+\n" +
-	"\adecided\x18\x01 \x01(\v2\x11.biomatch.v1.CaseR\adecided\x12.\n" +
-	"\areceipt\x18\x0f \x01(\v2\x14.biomatch.v1.ReceiptR\areceipt\"\xd0\x02\n" +
+	"\adecided\x18\x01 \x01(\v2\x11.biomatch.v1.CaseR\adecided\x12\x16\n" +
+	"\x06passes\x18\x02 \x01(\bR\x06passes\x12.\n" +
+	"\areceipt\x18\x0f \x01(\v2\x14.biomatch.v1.ReceiptR\areceipt\"\xed\x02\n" +
 	"\x11ReviewCaseRequest\x12\x18\n" +
 	"\apurpose\x18\x01 \x01(\tR\apurpose\x12\x1d\n" +
 	"\n" +
@@ -4770,7 +4958,9 @@ const file_biomatch_v1_case_service_proto_rawDesc = "" +
 	"\n" +
 	"candidates\x18\b \x03(\v2\x1d.biomatch.v1.CandidateFindingR\n" +
 	"candidates\x12\x1a\n" +
-	"\brevision\x18\t \x01(\rR\brevision\x12\x18\n" +
+	"\brevision\x18\t \x01(\rR\brevision\x12\x1b\n" +
+	"\tbarred_id\x18\n" +
+	" \x01(\tR\bbarredId\x12\x18\n" +
 	"\asession\x18\x0e \x01(\tR\asession\"\x9e\x01\n" +
 	"\x12ReviewCaseResponse\x12-\n" +
 	"\breviewed\x18\x01 \x01(\v2\x11.biomatch.v1.CaseR\breviewed\x12)\n" +
@@ -4938,7 +5128,7 @@ func file_biomatch_v1_case_service_proto_rawDescGZIP() []byte {
 }
 
 var file_biomatch_v1_case_service_proto_enumTypes = make([]protoimpl.EnumInfo, 7)
-var file_biomatch_v1_case_service_proto_msgTypes = make([]protoimpl.MessageInfo, 38)
+var file_biomatch_v1_case_service_proto_msgTypes = make([]protoimpl.MessageInfo, 39)
 var file_biomatch_v1_case_service_proto_goTypes = []any{
 	(CaseState)(0),                 // 0: biomatch.v1.CaseState
 	(CaseFinding)(0),               // 1: biomatch.v1.CaseFinding
@@ -4953,164 +5143,166 @@ var file_biomatch_v1_case_service_proto_goTypes = []any{
 	(*CaseWrite)(nil),              // 10: biomatch.v1.CaseWrite
 	(*CaseCapture)(nil),            // 11: biomatch.v1.CaseCapture
 	(*SetAside)(nil),               // 12: biomatch.v1.SetAside
-	(*Case)(nil),                   // 13: biomatch.v1.Case
-	(*AwaitCaseRequest)(nil),       // 14: biomatch.v1.AwaitCaseRequest
-	(*AwaitCaseResponse)(nil),      // 15: biomatch.v1.AwaitCaseResponse
-	(*ListCasesRequest)(nil),       // 16: biomatch.v1.ListCasesRequest
-	(*ListCasesResponse)(nil),      // 17: biomatch.v1.ListCasesResponse
-	(*GetCaseRequest)(nil),         // 18: biomatch.v1.GetCaseRequest
-	(*GetCaseResponse)(nil),        // 19: biomatch.v1.GetCaseResponse
-	(*GetCasePictureRequest)(nil),  // 20: biomatch.v1.GetCasePictureRequest
-	(*GetCasePictureResponse)(nil), // 21: biomatch.v1.GetCasePictureResponse
-	(*ClaimCaseRequest)(nil),       // 22: biomatch.v1.ClaimCaseRequest
-	(*FindingOutlook)(nil),         // 23: biomatch.v1.FindingOutlook
-	(*ClaimCaseResponse)(nil),      // 24: biomatch.v1.ClaimCaseResponse
-	(*NextCaseRequest)(nil),        // 25: biomatch.v1.NextCaseRequest
-	(*NextCaseResponse)(nil),       // 26: biomatch.v1.NextCaseResponse
-	(*RenewClaimRequest)(nil),      // 27: biomatch.v1.RenewClaimRequest
-	(*RenewClaimResponse)(nil),     // 28: biomatch.v1.RenewClaimResponse
-	(*ReleaseCaseRequest)(nil),     // 29: biomatch.v1.ReleaseCaseRequest
-	(*ReleaseCaseResponse)(nil),    // 30: biomatch.v1.ReleaseCaseResponse
-	(*DecideCaseRequest)(nil),      // 31: biomatch.v1.DecideCaseRequest
-	(*DecideCaseResponse)(nil),     // 32: biomatch.v1.DecideCaseResponse
-	(*ReviewCaseRequest)(nil),      // 33: biomatch.v1.ReviewCaseRequest
-	(*ReviewCaseResponse)(nil),     // 34: biomatch.v1.ReviewCaseResponse
-	(*ListReferralsRequest)(nil),   // 35: biomatch.v1.ListReferralsRequest
-	(*ListReferralsResponse)(nil),  // 36: biomatch.v1.ListReferralsResponse
-	(*LiftReferralRequest)(nil),    // 37: biomatch.v1.LiftReferralRequest
-	(*LiftReferralResponse)(nil),   // 38: biomatch.v1.LiftReferralResponse
-	(*UndoCameraRequest)(nil),      // 39: biomatch.v1.UndoCameraRequest
-	(*UndoCameraResponse)(nil),     // 40: biomatch.v1.UndoCameraResponse
-	(*LookAlikes)(nil),             // 41: biomatch.v1.LookAlikes
-	(*LinkedIds)(nil),              // 42: biomatch.v1.LinkedIds
-	(*SetLookAlikesRequest)(nil),   // 43: biomatch.v1.SetLookAlikesRequest
-	(*SetLookAlikesResponse)(nil),  // 44: biomatch.v1.SetLookAlikesResponse
-	(*timestamppb.Timestamp)(nil),  // 45: google.protobuf.Timestamp
-	(Reason)(0),                    // 46: biomatch.v1.Reason
-	(Decision)(0),                  // 47: biomatch.v1.Decision
-	(ScoreBand)(0),                 // 48: biomatch.v1.ScoreBand
-	(*RawScore)(nil),               // 49: biomatch.v1.RawScore
-	(*Box)(nil),                    // 50: biomatch.v1.Box
-	(*Receipt)(nil),                // 51: biomatch.v1.Receipt
-	(*NextStep)(nil),               // 52: biomatch.v1.NextStep
-	(*Image)(nil),                  // 53: biomatch.v1.Image
-	(*ProbeReport)(nil),            // 54: biomatch.v1.ProbeReport
+	(*FormerPicture)(nil),          // 13: biomatch.v1.FormerPicture
+	(*Case)(nil),                   // 14: biomatch.v1.Case
+	(*AwaitCaseRequest)(nil),       // 15: biomatch.v1.AwaitCaseRequest
+	(*AwaitCaseResponse)(nil),      // 16: biomatch.v1.AwaitCaseResponse
+	(*ListCasesRequest)(nil),       // 17: biomatch.v1.ListCasesRequest
+	(*ListCasesResponse)(nil),      // 18: biomatch.v1.ListCasesResponse
+	(*GetCaseRequest)(nil),         // 19: biomatch.v1.GetCaseRequest
+	(*GetCaseResponse)(nil),        // 20: biomatch.v1.GetCaseResponse
+	(*GetCasePictureRequest)(nil),  // 21: biomatch.v1.GetCasePictureRequest
+	(*GetCasePictureResponse)(nil), // 22: biomatch.v1.GetCasePictureResponse
+	(*ClaimCaseRequest)(nil),       // 23: biomatch.v1.ClaimCaseRequest
+	(*FindingOutlook)(nil),         // 24: biomatch.v1.FindingOutlook
+	(*ClaimCaseResponse)(nil),      // 25: biomatch.v1.ClaimCaseResponse
+	(*NextCaseRequest)(nil),        // 26: biomatch.v1.NextCaseRequest
+	(*NextCaseResponse)(nil),       // 27: biomatch.v1.NextCaseResponse
+	(*RenewClaimRequest)(nil),      // 28: biomatch.v1.RenewClaimRequest
+	(*RenewClaimResponse)(nil),     // 29: biomatch.v1.RenewClaimResponse
+	(*ReleaseCaseRequest)(nil),     // 30: biomatch.v1.ReleaseCaseRequest
+	(*ReleaseCaseResponse)(nil),    // 31: biomatch.v1.ReleaseCaseResponse
+	(*DecideCaseRequest)(nil),      // 32: biomatch.v1.DecideCaseRequest
+	(*DecideCaseResponse)(nil),     // 33: biomatch.v1.DecideCaseResponse
+	(*ReviewCaseRequest)(nil),      // 34: biomatch.v1.ReviewCaseRequest
+	(*ReviewCaseResponse)(nil),     // 35: biomatch.v1.ReviewCaseResponse
+	(*ListReferralsRequest)(nil),   // 36: biomatch.v1.ListReferralsRequest
+	(*ListReferralsResponse)(nil),  // 37: biomatch.v1.ListReferralsResponse
+	(*LiftReferralRequest)(nil),    // 38: biomatch.v1.LiftReferralRequest
+	(*LiftReferralResponse)(nil),   // 39: biomatch.v1.LiftReferralResponse
+	(*UndoCameraRequest)(nil),      // 40: biomatch.v1.UndoCameraRequest
+	(*UndoCameraResponse)(nil),     // 41: biomatch.v1.UndoCameraResponse
+	(*LookAlikes)(nil),             // 42: biomatch.v1.LookAlikes
+	(*LinkedIds)(nil),              // 43: biomatch.v1.LinkedIds
+	(*SetLookAlikesRequest)(nil),   // 44: biomatch.v1.SetLookAlikesRequest
+	(*SetLookAlikesResponse)(nil),  // 45: biomatch.v1.SetLookAlikesResponse
+	(*timestamppb.Timestamp)(nil),  // 46: google.protobuf.Timestamp
+	(Reason)(0),                    // 47: biomatch.v1.Reason
+	(Decision)(0),                  // 48: biomatch.v1.Decision
+	(ScoreBand)(0),                 // 49: biomatch.v1.ScoreBand
+	(*RawScore)(nil),               // 50: biomatch.v1.RawScore
+	(*Box)(nil),                    // 51: biomatch.v1.Box
+	(*Receipt)(nil),                // 52: biomatch.v1.Receipt
+	(*NextStep)(nil),               // 53: biomatch.v1.NextStep
+	(*Image)(nil),                  // 54: biomatch.v1.Image
+	(*ProbeReport)(nil),            // 55: biomatch.v1.ProbeReport
 }
 var file_biomatch_v1_case_service_proto_depIdxs = []int32{
-	45, // 0: biomatch.v1.CaseOpinion.given_at:type_name -> google.protobuf.Timestamp
+	46, // 0: biomatch.v1.CaseOpinion.given_at:type_name -> google.protobuf.Timestamp
 	1,  // 1: biomatch.v1.CaseOpinion.finding:type_name -> biomatch.v1.CaseFinding
 	1,  // 2: biomatch.v1.CaseOpinion.candidate_findings:type_name -> biomatch.v1.CaseFinding
 	1,  // 3: biomatch.v1.CandidateFinding.finding:type_name -> biomatch.v1.CaseFinding
 	1,  // 4: biomatch.v1.StandingReferral.finding:type_name -> biomatch.v1.CaseFinding
-	45, // 5: biomatch.v1.StandingReferral.since:type_name -> google.protobuf.Timestamp
-	45, // 6: biomatch.v1.StandingReferral.until:type_name -> google.protobuf.Timestamp
-	46, // 7: biomatch.v1.StandingReferral.reason:type_name -> biomatch.v1.Reason
+	46, // 5: biomatch.v1.StandingReferral.since:type_name -> google.protobuf.Timestamp
+	46, // 6: biomatch.v1.StandingReferral.until:type_name -> google.protobuf.Timestamp
+	47, // 7: biomatch.v1.StandingReferral.reason:type_name -> biomatch.v1.Reason
 	3,  // 8: biomatch.v1.StandingReferral.stops:type_name -> biomatch.v1.ReferralStops
 	4,  // 9: biomatch.v1.CaseWrite.kind:type_name -> biomatch.v1.WriteKind
 	5,  // 10: biomatch.v1.CaseWrite.state:type_name -> biomatch.v1.WriteState
-	45, // 11: biomatch.v1.CaseWrite.applied_at:type_name -> google.protobuf.Timestamp
-	45, // 12: biomatch.v1.CaseCapture.taken_at:type_name -> google.protobuf.Timestamp
-	47, // 13: biomatch.v1.CaseCapture.decision:type_name -> biomatch.v1.Decision
-	46, // 14: biomatch.v1.CaseCapture.reason:type_name -> biomatch.v1.Reason
-	48, // 15: biomatch.v1.CaseCapture.band:type_name -> biomatch.v1.ScoreBand
-	49, // 16: biomatch.v1.CaseCapture.raw:type_name -> biomatch.v1.RawScore
-	50, // 17: biomatch.v1.CaseCapture.faces:type_name -> biomatch.v1.Box
+	46, // 11: biomatch.v1.CaseWrite.applied_at:type_name -> google.protobuf.Timestamp
+	46, // 12: biomatch.v1.CaseCapture.taken_at:type_name -> google.protobuf.Timestamp
+	48, // 13: biomatch.v1.CaseCapture.decision:type_name -> biomatch.v1.Decision
+	47, // 14: biomatch.v1.CaseCapture.reason:type_name -> biomatch.v1.Reason
+	49, // 15: biomatch.v1.CaseCapture.band:type_name -> biomatch.v1.ScoreBand
+	50, // 16: biomatch.v1.CaseCapture.raw:type_name -> biomatch.v1.RawScore
+	51, // 17: biomatch.v1.CaseCapture.faces:type_name -> biomatch.v1.Box
 	0,  // 18: biomatch.v1.Case.state:type_name -> biomatch.v1.CaseState
-	46, // 19: biomatch.v1.Case.reason:type_name -> biomatch.v1.Reason
-	45, // 20: biomatch.v1.Case.opened_at:type_name -> google.protobuf.Timestamp
-	45, // 21: biomatch.v1.Case.decide_by:type_name -> google.protobuf.Timestamp
-	45, // 22: biomatch.v1.Case.claimed_until:type_name -> google.protobuf.Timestamp
+	47, // 19: biomatch.v1.Case.reason:type_name -> biomatch.v1.Reason
+	46, // 20: biomatch.v1.Case.opened_at:type_name -> google.protobuf.Timestamp
+	46, // 21: biomatch.v1.Case.decide_by:type_name -> google.protobuf.Timestamp
+	46, // 22: biomatch.v1.Case.claimed_until:type_name -> google.protobuf.Timestamp
 	1,  // 23: biomatch.v1.Case.finding:type_name -> biomatch.v1.CaseFinding
-	45, // 24: biomatch.v1.Case.decided_at:type_name -> google.protobuf.Timestamp
-	45, // 25: biomatch.v1.Case.closed_at:type_name -> google.protobuf.Timestamp
+	46, // 24: biomatch.v1.Case.decided_at:type_name -> google.protobuf.Timestamp
+	46, // 25: biomatch.v1.Case.closed_at:type_name -> google.protobuf.Timestamp
 	2,  // 26: biomatch.v1.Case.question:type_name -> biomatch.v1.CaseQuestion
 	1,  // 27: biomatch.v1.Case.findings:type_name -> biomatch.v1.CaseFinding
 	7,  // 28: biomatch.v1.Case.opinions:type_name -> biomatch.v1.CaseOpinion
 	7,  // 29: biomatch.v1.Case.reviewer:type_name -> biomatch.v1.CaseOpinion
 	9,  // 30: biomatch.v1.Case.referral:type_name -> biomatch.v1.StandingReferral
 	10, // 31: biomatch.v1.Case.write:type_name -> biomatch.v1.CaseWrite
-	45, // 32: biomatch.v1.Case.joined_at:type_name -> google.protobuf.Timestamp
+	46, // 32: biomatch.v1.Case.joined_at:type_name -> google.protobuf.Timestamp
 	11, // 33: biomatch.v1.Case.captures:type_name -> biomatch.v1.CaseCapture
-	45, // 34: biomatch.v1.Case.offered_at:type_name -> google.protobuf.Timestamp
-	45, // 35: biomatch.v1.Case.passed_at:type_name -> google.protobuf.Timestamp
+	46, // 34: biomatch.v1.Case.offered_at:type_name -> google.protobuf.Timestamp
+	46, // 35: biomatch.v1.Case.passed_at:type_name -> google.protobuf.Timestamp
 	12, // 36: biomatch.v1.Case.set_aside:type_name -> biomatch.v1.SetAside
-	0,  // 37: biomatch.v1.AwaitCaseRequest.known_state:type_name -> biomatch.v1.CaseState
-	0,  // 38: biomatch.v1.AwaitCaseResponse.state:type_name -> biomatch.v1.CaseState
-	1,  // 39: biomatch.v1.AwaitCaseResponse.finding:type_name -> biomatch.v1.CaseFinding
-	10, // 40: biomatch.v1.AwaitCaseResponse.write:type_name -> biomatch.v1.CaseWrite
-	51, // 41: biomatch.v1.AwaitCaseResponse.receipt:type_name -> biomatch.v1.Receipt
-	52, // 42: biomatch.v1.AwaitCaseResponse.next:type_name -> biomatch.v1.NextStep
-	0,  // 43: biomatch.v1.ListCasesRequest.state:type_name -> biomatch.v1.CaseState
-	13, // 44: biomatch.v1.ListCasesResponse.cases:type_name -> biomatch.v1.Case
-	51, // 45: biomatch.v1.ListCasesResponse.receipt:type_name -> biomatch.v1.Receipt
-	13, // 46: biomatch.v1.GetCaseResponse.found:type_name -> biomatch.v1.Case
-	53, // 47: biomatch.v1.GetCaseResponse.image:type_name -> biomatch.v1.Image
-	53, // 48: biomatch.v1.GetCaseResponse.photograph:type_name -> biomatch.v1.Image
-	51, // 49: biomatch.v1.GetCaseResponse.receipt:type_name -> biomatch.v1.Receipt
-	6,  // 50: biomatch.v1.GetCasePictureRequest.picture:type_name -> biomatch.v1.CasePicture
-	45, // 51: biomatch.v1.GetCasePictureResponse.taken_at:type_name -> google.protobuf.Timestamp
-	54, // 52: biomatch.v1.GetCasePictureResponse.report:type_name -> biomatch.v1.ProbeReport
-	51, // 53: biomatch.v1.GetCasePictureResponse.receipt:type_name -> biomatch.v1.Receipt
-	1,  // 54: biomatch.v1.FindingOutlook.finding:type_name -> biomatch.v1.CaseFinding
-	13, // 55: biomatch.v1.ClaimCaseResponse.claimed:type_name -> biomatch.v1.Case
-	23, // 56: biomatch.v1.ClaimCaseResponse.outlooks:type_name -> biomatch.v1.FindingOutlook
-	51, // 57: biomatch.v1.ClaimCaseResponse.receipt:type_name -> biomatch.v1.Receipt
-	13, // 58: biomatch.v1.NextCaseResponse.claimed:type_name -> biomatch.v1.Case
-	23, // 59: biomatch.v1.NextCaseResponse.outlooks:type_name -> biomatch.v1.FindingOutlook
-	51, // 60: biomatch.v1.NextCaseResponse.receipt:type_name -> biomatch.v1.Receipt
-	45, // 61: biomatch.v1.RenewClaimResponse.claimed_until:type_name -> google.protobuf.Timestamp
-	13, // 62: biomatch.v1.ReleaseCaseResponse.released:type_name -> biomatch.v1.Case
-	51, // 63: biomatch.v1.ReleaseCaseResponse.receipt:type_name -> biomatch.v1.Receipt
-	1,  // 64: biomatch.v1.DecideCaseRequest.finding:type_name -> biomatch.v1.CaseFinding
-	8,  // 65: biomatch.v1.DecideCaseRequest.candidates:type_name -> biomatch.v1.CandidateFinding
-	13, // 66: biomatch.v1.DecideCaseResponse.decided:type_name -> biomatch.v1.Case
-	51, // 67: biomatch.v1.DecideCaseResponse.receipt:type_name -> biomatch.v1.Receipt
-	1,  // 68: biomatch.v1.ReviewCaseRequest.finding:type_name -> biomatch.v1.CaseFinding
-	8,  // 69: biomatch.v1.ReviewCaseRequest.candidates:type_name -> biomatch.v1.CandidateFinding
-	13, // 70: biomatch.v1.ReviewCaseResponse.reviewed:type_name -> biomatch.v1.Case
-	51, // 71: biomatch.v1.ReviewCaseResponse.receipt:type_name -> biomatch.v1.Receipt
-	9,  // 72: biomatch.v1.ListReferralsResponse.referrals:type_name -> biomatch.v1.StandingReferral
-	51, // 73: biomatch.v1.ListReferralsResponse.receipt:type_name -> biomatch.v1.Receipt
-	51, // 74: biomatch.v1.LiftReferralResponse.receipt:type_name -> biomatch.v1.Receipt
-	45, // 75: biomatch.v1.UndoCameraRequest.since:type_name -> google.protobuf.Timestamp
-	45, // 76: biomatch.v1.UndoCameraRequest.before:type_name -> google.protobuf.Timestamp
-	51, // 77: biomatch.v1.UndoCameraResponse.receipt:type_name -> biomatch.v1.Receipt
-	45, // 78: biomatch.v1.LookAlikes.decided_at:type_name -> google.protobuf.Timestamp
-	45, // 79: biomatch.v1.LinkedIds.decided_at:type_name -> google.protobuf.Timestamp
-	51, // 80: biomatch.v1.SetLookAlikesResponse.receipt:type_name -> biomatch.v1.Receipt
-	14, // 81: biomatch.v1.CaseService.AwaitCase:input_type -> biomatch.v1.AwaitCaseRequest
-	16, // 82: biomatch.v1.CaseService.ListCases:input_type -> biomatch.v1.ListCasesRequest
-	18, // 83: biomatch.v1.CaseService.GetCase:input_type -> biomatch.v1.GetCaseRequest
-	20, // 84: biomatch.v1.CaseService.GetCasePicture:input_type -> biomatch.v1.GetCasePictureRequest
-	22, // 85: biomatch.v1.CaseService.ClaimCase:input_type -> biomatch.v1.ClaimCaseRequest
-	25, // 86: biomatch.v1.CaseService.NextCase:input_type -> biomatch.v1.NextCaseRequest
-	27, // 87: biomatch.v1.CaseService.RenewClaim:input_type -> biomatch.v1.RenewClaimRequest
-	29, // 88: biomatch.v1.CaseService.ReleaseCase:input_type -> biomatch.v1.ReleaseCaseRequest
-	31, // 89: biomatch.v1.CaseService.DecideCase:input_type -> biomatch.v1.DecideCaseRequest
-	33, // 90: biomatch.v1.CaseService.ReviewCase:input_type -> biomatch.v1.ReviewCaseRequest
-	35, // 91: biomatch.v1.CaseService.ListReferrals:input_type -> biomatch.v1.ListReferralsRequest
-	37, // 92: biomatch.v1.CaseService.LiftReferral:input_type -> biomatch.v1.LiftReferralRequest
-	39, // 93: biomatch.v1.CaseService.UndoCamera:input_type -> biomatch.v1.UndoCameraRequest
-	43, // 94: biomatch.v1.CaseService.SetLookAlikes:input_type -> biomatch.v1.SetLookAlikesRequest
-	15, // 95: biomatch.v1.CaseService.AwaitCase:output_type -> biomatch.v1.AwaitCaseResponse
-	17, // 96: biomatch.v1.CaseService.ListCases:output_type -> biomatch.v1.ListCasesResponse
-	19, // 97: biomatch.v1.CaseService.GetCase:output_type -> biomatch.v1.GetCaseResponse
-	21, // 98: biomatch.v1.CaseService.GetCasePicture:output_type -> biomatch.v1.GetCasePictureResponse
-	24, // 99: biomatch.v1.CaseService.ClaimCase:output_type -> biomatch.v1.ClaimCaseResponse
-	26, // 100: biomatch.v1.CaseService.NextCase:output_type -> biomatch.v1.NextCaseResponse
-	28, // 101: biomatch.v1.CaseService.RenewClaim:output_type -> biomatch.v1.RenewClaimResponse
-	30, // 102: biomatch.v1.CaseService.ReleaseCase:output_type -> biomatch.v1.ReleaseCaseResponse
-	32, // 103: biomatch.v1.CaseService.DecideCase:output_type -> biomatch.v1.DecideCaseResponse
-	34, // 104: biomatch.v1.CaseService.ReviewCase:output_type -> biomatch.v1.ReviewCaseResponse
-	36, // 105: biomatch.v1.CaseService.ListReferrals:output_type -> biomatch.v1.ListReferralsResponse
-	38, // 106: biomatch.v1.CaseService.LiftReferral:output_type -> biomatch.v1.LiftReferralResponse
-	40, // 107: biomatch.v1.CaseService.UndoCamera:output_type -> biomatch.v1.UndoCameraResponse
-	44, // 108: biomatch.v1.CaseService.SetLookAlikes:output_type -> biomatch.v1.SetLookAlikesResponse
-	95, // [95:109] is the sub-list for method output_type
-	81, // [81:95] is the sub-list for method input_type
-	81, // [81:81] is the sub-list for extension type_name
-	81, // [81:81] is the sub-list for extension extendee
-	0,  // [0:81] is the sub-list for field type_name
+	13, // 37: biomatch.v1.Case.former:type_name -> biomatch.v1.FormerPicture
+	0,  // 38: biomatch.v1.AwaitCaseRequest.known_state:type_name -> biomatch.v1.CaseState
+	0,  // 39: biomatch.v1.AwaitCaseResponse.state:type_name -> biomatch.v1.CaseState
+	1,  // 40: biomatch.v1.AwaitCaseResponse.finding:type_name -> biomatch.v1.CaseFinding
+	10, // 41: biomatch.v1.AwaitCaseResponse.write:type_name -> biomatch.v1.CaseWrite
+	52, // 42: biomatch.v1.AwaitCaseResponse.receipt:type_name -> biomatch.v1.Receipt
+	53, // 43: biomatch.v1.AwaitCaseResponse.next:type_name -> biomatch.v1.NextStep
+	0,  // 44: biomatch.v1.ListCasesRequest.state:type_name -> biomatch.v1.CaseState
+	14, // 45: biomatch.v1.ListCasesResponse.cases:type_name -> biomatch.v1.Case
+	52, // 46: biomatch.v1.ListCasesResponse.receipt:type_name -> biomatch.v1.Receipt
+	14, // 47: biomatch.v1.GetCaseResponse.found:type_name -> biomatch.v1.Case
+	54, // 48: biomatch.v1.GetCaseResponse.image:type_name -> biomatch.v1.Image
+	54, // 49: biomatch.v1.GetCaseResponse.photograph:type_name -> biomatch.v1.Image
+	52, // 50: biomatch.v1.GetCaseResponse.receipt:type_name -> biomatch.v1.Receipt
+	6,  // 51: biomatch.v1.GetCasePictureRequest.picture:type_name -> biomatch.v1.CasePicture
+	46, // 52: biomatch.v1.GetCasePictureResponse.taken_at:type_name -> google.protobuf.Timestamp
+	55, // 53: biomatch.v1.GetCasePictureResponse.report:type_name -> biomatch.v1.ProbeReport
+	52, // 54: biomatch.v1.GetCasePictureResponse.receipt:type_name -> biomatch.v1.Receipt
+	1,  // 55: biomatch.v1.FindingOutlook.finding:type_name -> biomatch.v1.CaseFinding
+	14, // 56: biomatch.v1.ClaimCaseResponse.claimed:type_name -> biomatch.v1.Case
+	24, // 57: biomatch.v1.ClaimCaseResponse.outlooks:type_name -> biomatch.v1.FindingOutlook
+	52, // 58: biomatch.v1.ClaimCaseResponse.receipt:type_name -> biomatch.v1.Receipt
+	14, // 59: biomatch.v1.NextCaseResponse.claimed:type_name -> biomatch.v1.Case
+	24, // 60: biomatch.v1.NextCaseResponse.outlooks:type_name -> biomatch.v1.FindingOutlook
+	52, // 61: biomatch.v1.NextCaseResponse.receipt:type_name -> biomatch.v1.Receipt
+	46, // 62: biomatch.v1.RenewClaimResponse.claimed_until:type_name -> google.protobuf.Timestamp
+	14, // 63: biomatch.v1.ReleaseCaseResponse.released:type_name -> biomatch.v1.Case
+	52, // 64: biomatch.v1.ReleaseCaseResponse.receipt:type_name -> biomatch.v1.Receipt
+	1,  // 65: biomatch.v1.DecideCaseRequest.finding:type_name -> biomatch.v1.CaseFinding
+	8,  // 66: biomatch.v1.DecideCaseRequest.candidates:type_name -> biomatch.v1.CandidateFinding
+	14, // 67: biomatch.v1.DecideCaseResponse.decided:type_name -> biomatch.v1.Case
+	52, // 68: biomatch.v1.DecideCaseResponse.receipt:type_name -> biomatch.v1.Receipt
+	1,  // 69: biomatch.v1.ReviewCaseRequest.finding:type_name -> biomatch.v1.CaseFinding
+	8,  // 70: biomatch.v1.ReviewCaseRequest.candidates:type_name -> biomatch.v1.CandidateFinding
+	14, // 71: biomatch.v1.ReviewCaseResponse.reviewed:type_name -> biomatch.v1.Case
+	52, // 72: biomatch.v1.ReviewCaseResponse.receipt:type_name -> biomatch.v1.Receipt
+	9,  // 73: biomatch.v1.ListReferralsResponse.referrals:type_name -> biomatch.v1.StandingReferral
+	52, // 74: biomatch.v1.ListReferralsResponse.receipt:type_name -> biomatch.v1.Receipt
+	52, // 75: biomatch.v1.LiftReferralResponse.receipt:type_name -> biomatch.v1.Receipt
+	46, // 76: biomatch.v1.UndoCameraRequest.since:type_name -> google.protobuf.Timestamp
+	46, // 77: biomatch.v1.UndoCameraRequest.before:type_name -> google.protobuf.Timestamp
+	52, // 78: biomatch.v1.UndoCameraResponse.receipt:type_name -> biomatch.v1.Receipt
+	46, // 79: biomatch.v1.LookAlikes.decided_at:type_name -> google.protobuf.Timestamp
+	46, // 80: biomatch.v1.LinkedIds.decided_at:type_name -> google.protobuf.Timestamp
+	52, // 81: biomatch.v1.SetLookAlikesResponse.receipt:type_name -> biomatch.v1.Receipt
+	15, // 82: biomatch.v1.CaseService.AwaitCase:input_type -> biomatch.v1.AwaitCaseRequest
+	17, // 83: biomatch.v1.CaseService.ListCases:input_type -> biomatch.v1.ListCasesRequest
+	19, // 84: biomatch.v1.CaseService.GetCase:input_type -> biomatch.v1.GetCaseRequest
+	21, // 85: biomatch.v1.CaseService.GetCasePicture:input_type -> biomatch.v1.GetCasePictureRequest
+	23, // 86: biomatch.v1.CaseService.ClaimCase:input_type -> biomatch.v1.ClaimCaseRequest
+	26, // 87: biomatch.v1.CaseService.NextCase:input_type -> biomatch.v1.NextCaseRequest
+	28, // 88: biomatch.v1.CaseService.RenewClaim:input_type -> biomatch.v1.RenewClaimRequest
+	30, // 89: biomatch.v1.CaseService.ReleaseCase:input_type -> biomatch.v1.ReleaseCaseRequest
+	32, // 90: biomatch.v1.CaseService.DecideCase:input_type -> biomatch.v1.DecideCaseRequest
+	34, // 91: biomatch.v1.CaseService.ReviewCase:input_type -> biomatch.v1.ReviewCaseRequest
+	36, // 92: biomatch.v1.CaseService.ListReferrals:input_type -> biomatch.v1.ListReferralsRequest
+	38, // 93: biomatch.v1.CaseService.LiftReferral:input_type -> biomatch.v1.LiftReferralRequest
+	40, // 94: biomatch.v1.CaseService.UndoCamera:input_type -> biomatch.v1.UndoCameraRequest
+	44, // 95: biomatch.v1.CaseService.SetLookAlikes:input_type -> biomatch.v1.SetLookAlikesRequest
+	16, // 96: biomatch.v1.CaseService.AwaitCase:output_type -> biomatch.v1.AwaitCaseResponse
+	18, // 97: biomatch.v1.CaseService.ListCases:output_type -> biomatch.v1.ListCasesResponse
+	20, // 98: biomatch.v1.CaseService.GetCase:output_type -> biomatch.v1.GetCaseResponse
+	22, // 99: biomatch.v1.CaseService.GetCasePicture:output_type -> biomatch.v1.GetCasePictureResponse
+	25, // 100: biomatch.v1.CaseService.ClaimCase:output_type -> biomatch.v1.ClaimCaseResponse
+	27, // 101: biomatch.v1.CaseService.NextCase:output_type -> biomatch.v1.NextCaseResponse
+	29, // 102: biomatch.v1.CaseService.RenewClaim:output_type -> biomatch.v1.RenewClaimResponse
+	31, // 103: biomatch.v1.CaseService.ReleaseCase:output_type -> biomatch.v1.ReleaseCaseResponse
+	33, // 104: biomatch.v1.CaseService.DecideCase:output_type -> biomatch.v1.DecideCaseResponse
+	35, // 105: biomatch.v1.CaseService.ReviewCase:output_type -> biomatch.v1.ReviewCaseResponse
+	37, // 106: biomatch.v1.CaseService.ListReferrals:output_type -> biomatch.v1.ListReferralsResponse
+	39, // 107: biomatch.v1.CaseService.LiftReferral:output_type -> biomatch.v1.LiftReferralResponse
+	41, // 108: biomatch.v1.CaseService.UndoCamera:output_type -> biomatch.v1.UndoCameraResponse
+	45, // 109: biomatch.v1.CaseService.SetLookAlikes:output_type -> biomatch.v1.SetLookAlikesResponse
+	96, // [96:110] is the sub-list for method output_type
+	82, // [82:96] is the sub-list for method input_type
+	82, // [82:82] is the sub-list for extension type_name
+	82, // [82:82] is the sub-list for extension extendee
+	0,  // [0:82] is the sub-list for field type_name
 }
 
 func init() { file_biomatch_v1_case_service_proto_init() }
@@ -5125,7 +5317,7 @@ func file_biomatch_v1_case_service_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_biomatch_v1_case_service_proto_rawDesc), len(file_biomatch_v1_case_service_proto_rawDesc)),
 			NumEnums:      7,
-			NumMessages:   38,
+			NumMessages:   39,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -695,6 +695,8 @@ type EnrolResponse struct {
 	// What the endpoint does now. It is GO_ON for CREATED, for NEWER_CAPTURE, and for not_stored without a
 	// reason; that request must still be sent again.
 	Next *NextStep `protobuf:"bytes,31,opt,name=next,proto3" json:"next,omitempty"`
+	// With a reason and `case_id`: officers have decided that case, so the refusal is final, and no verdict will come.
+	CaseDecided bool `protobuf:"varint,40,opt,name=case_decided,json=caseDecided,proto3" json:"case_decided,omitempty"`
 	// Only with skip_known: the subject had this picture as encounter_id, but without an image. Now the image is kept.
 	// The outcome is CREATED, and nothing else has changed.
 	ImageAdded    bool `protobuf:"varint,32,opt,name=image_added,json=imageAdded,proto3" json:"image_added,omitempty"`
@@ -877,6 +879,13 @@ func (x *EnrolResponse) GetNext() *NextStep {
 		return x.Next
 	}
 	return nil
+}
+
+func (x *EnrolResponse) GetCaseDecided() bool {
+	if x != nil {
+		return x.CaseDecided
+	}
+	return false
 }
 
 func (x *EnrolResponse) GetImageAdded() bool {
@@ -1966,6 +1975,8 @@ type UpdateEncounterResponse struct {
 	CaseId string `protobuf:"bytes,8,opt,name=case_id,json=caseId,proto3" json:"case_id,omitempty"`
 	// True if a poor picture was stored, as for Enrol.
 	Renew bool `protobuf:"varint,9,opt,name=renew,proto3" json:"renew,omitempty"`
+	// With a reason and `case_id`: officers have decided that case, so the refusal is final, and no verdict will come.
+	CaseDecided bool `protobuf:"varint,10,opt,name=case_decided,json=caseDecided,proto3" json:"case_decided,omitempty"`
 	// The entry that this call left in the audit log.
 	Receipt       *Receipt `protobuf:"bytes,15,opt,name=receipt,proto3" json:"receipt,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -2061,6 +2072,13 @@ func (x *UpdateEncounterResponse) GetCaseId() string {
 func (x *UpdateEncounterResponse) GetRenew() bool {
 	if x != nil {
 		return x.Renew
+	}
+	return false
+}
+
+func (x *UpdateEncounterResponse) GetCaseDecided() bool {
+	if x != nil {
+		return x.CaseDecided
 	}
 	return false
 }
@@ -4472,7 +4490,7 @@ const file_biomatch_v1_enrolment_service_proto_rawDesc = "" +
 	"\n" +
 	"skip_known\x18\x10 \x01(\bR\tskipKnown\x12\x1a\n" +
 	"\bexamined\x18\x11 \x01(\fR\bexamined\x12\x18\n" +
-	"\aoutgrow\x18\x12 \x01(\bR\aoutgrow\"\xa3\a\n" +
+	"\aoutgrow\x18\x12 \x01(\bR\aoutgrow\"\xc6\a\n" +
 	"\rEnrolResponse\x123\n" +
 	"\aoutcome\x18\x01 \x01(\x0e2\x19.biomatch.v1.EnrolOutcomeR\aoutcome\x12+\n" +
 	"\x06reason\x18\x02 \x01(\x0e2\x13.biomatch.v1.ReasonR\x06reason\x12!\n" +
@@ -4503,7 +4521,8 @@ const file_biomatch_v1_enrolment_service_proto_rawDesc = "" +
 	"not_stored\x18\x1e \x01(\bR\tnotStored\x12\x1c\n" +
 	"\trehearsed\x18\x0e \x01(\bR\trehearsed\x12.\n" +
 	"\areceipt\x18\x0f \x01(\v2\x14.biomatch.v1.ReceiptR\areceipt\x12)\n" +
-	"\x04next\x18\x1f \x01(\v2\x15.biomatch.v1.NextStepR\x04next\x12\x1f\n" +
+	"\x04next\x18\x1f \x01(\v2\x15.biomatch.v1.NextStepR\x04next\x12!\n" +
+	"\fcase_decided\x18( \x01(\bR\vcaseDecided\x12\x1f\n" +
 	"\vimage_added\x18  \x01(\bR\n" +
 	"imageAdded\"\xa9\x04\n" +
 	"\x10BulkEnrolRequest\x12\x18\n" +
@@ -4602,7 +4621,7 @@ const file_biomatch_v1_enrolment_service_proto_rawDesc = "" +
 	"subject_id\x18\x04 \x01(\tR\tsubjectId\x124\n" +
 	"\tencounter\x18\x05 \x01(\v2\x16.biomatch.v1.EncounterR\tencounter\x120\n" +
 	"\treference\x18\x06 \x01(\v2\x12.biomatch.v1.ProbeR\treference\x12\x18\n" +
-	"\asession\x18\x0e \x01(\tR\asession\"\x8d\x03\n" +
+	"\asession\x18\x0e \x01(\tR\asession\"\xb0\x03\n" +
 	"\x17UpdateEncounterResponse\x12+\n" +
 	"\x06reason\x18\x01 \x01(\x0e2\x13.biomatch.v1.ReasonR\x06reason\x12.\n" +
 	"\x05probe\x18\x02 \x01(\v2\x18.biomatch.v1.ProbeReportR\x05probe\x12-\n" +
@@ -4615,7 +4634,9 @@ const file_biomatch_v1_enrolment_service_proto_rawDesc = "" +
 	"superseded\x18\a \x01(\rR\n" +
 	"superseded\x12\x17\n" +
 	"\acase_id\x18\b \x01(\tR\x06caseId\x12\x14\n" +
-	"\x05renew\x18\t \x01(\bR\x05renew\x12.\n" +
+	"\x05renew\x18\t \x01(\bR\x05renew\x12!\n" +
+	"\fcase_decided\x18\n" +
+	" \x01(\bR\vcaseDecided\x12.\n" +
 	"\areceipt\x18\x0f \x01(\v2\x14.biomatch.v1.ReceiptR\areceipt\"\x83\x02\n" +
 	"\x1cUpdateEncounterStatusRequest\x12\x18\n" +
 	"\apurpose\x18\x01 \x01(\tR\apurpose\x12\x1d\n" +

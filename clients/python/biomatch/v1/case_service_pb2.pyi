@@ -187,6 +187,7 @@ class CaseOpinion(_protobuf.Message):
     CANDIDATE_FINDINGS_FIELD_NUMBER: _t.ClassVar[int]
     NOTE_FIELD_NUMBER: _t.ClassVar[int]
     IS_REVIEW_FIELD_NUMBER: _t.ClassVar[int]
+    BARS_CANDIDATE_FIELD_NUMBER: _t.ClassVar[int]
     officer: str
     """The officer's name."""
     officer_key: str
@@ -207,6 +208,9 @@ class CaseOpinion(_protobuf.Message):
     """What the officer wrote."""
     is_review: bool
     """Whether it is a senior's review of the decision."""
+    bars_candidate: bool
+    """With SAME about a pair: the officer would bar the case's candidate, and not its subject. It is hidden like
+    the finding."""
     def __init__(
         self,
         *,
@@ -219,9 +223,10 @@ class CaseOpinion(_protobuf.Message):
         candidate_findings: _t.Iterable[CaseFinding | _types.CaseFindingName] | None = ...,
         note: str | None = ...,
         is_review: bool | None = ...,
+        bars_candidate: bool | None = ...,
     ) -> None: ...
     def HasField(self, field_name: _t.Literal["given_at"]) -> bool: ...
-    def ClearField(self, field_name: _t.Literal["officer", "officer_key", "rank", "endpoint", "given_at", "finding", "candidate_findings", "note", "is_review"]) -> None: ...
+    def ClearField(self, field_name: _t.Literal["officer", "officer_key", "rank", "endpoint", "given_at", "finding", "candidate_findings", "note", "is_review", "bars_candidate"]) -> None: ...
 
 class CandidateFinding(_protobuf.Message):
     """The finding about one candidate of a duplicate."""
@@ -438,6 +443,31 @@ class SetAside(_protobuf.Message):
     def HasField(self, field_name: _t.NoReturn) -> bool: ...
     def ClearField(self, field_name: _t.Literal["gallery", "encounter_id"]) -> None: ...
 
+class FormerPicture(_protobuf.Message):
+    """For the service alone: a picture that was in use when a verdict let a face in."""
+    GALLERY_FIELD_NUMBER: _t.ClassVar[int]
+    ENCOUNTER_ID_FIELD_NUMBER: _t.ClassVar[int]
+    ENROLLED_MS_FIELD_NUMBER: _t.ClassVar[int]
+    EXPIRES_MS_FIELD_NUMBER: _t.ClassVar[int]
+    gallery: str
+    """The case's gallery, or one that shares its ids."""
+    encounter_id: str
+    """The encounter."""
+    enrolled_ms: int
+    """When the picture was enrolled, in milliseconds since 1970."""
+    expires_ms: int
+    """When it was to expire, likewise."""
+    def __init__(
+        self,
+        *,
+        gallery: str | None = ...,
+        encounter_id: str | None = ...,
+        enrolled_ms: int | None = ...,
+        expires_ms: int | None = ...,
+    ) -> None: ...
+    def HasField(self, field_name: _t.NoReturn) -> bool: ...
+    def ClearField(self, field_name: _t.Literal["gallery", "encounter_id", "enrolled_ms", "expires_ms"]) -> None: ...
+
 class Case(_protobuf.Message):
     """A decision that an officer makes."""
     CASE_ID_FIELD_NUMBER: _t.ClassVar[int]
@@ -497,6 +527,8 @@ class Case(_protobuf.Message):
     SET_ASIDE_FIELD_NUMBER: _t.ClassVar[int]
     LINKED_IDS_FIELD_NUMBER: _t.ClassVar[int]
     IS_PAIR_FIELD_NUMBER: _t.ClassVar[int]
+    FORMER_FIELD_NUMBER: _t.ClassVar[int]
+    BARS_SUBJECT_FIELD_NUMBER: _t.ClassVar[int]
     case_id: str
     """Its id, as in the answer that opened it."""
     state: CaseState
@@ -642,15 +674,20 @@ class Case(_protobuf.Message):
     the one on file, and none of the refused ones."""
     @property
     def set_aside(self) -> _protobuf.Messages[SetAside]:
-        """The pictures that FILE_WRONG, or SAME about a pair, has set aside. A review that withdraws it puts them
-        back."""
+        """The pictures that the verdict has set aside: FILE_WRONG, SAME about a pair, or a review that takes a
+        stored face out of use. A review that withdraws that verdict puts them back."""
     @property
     def linked_ids(self) -> _protobuf.Scalars[str]:
         """The subject's other ids, from findings of NEW_DOCUMENT."""
     is_pair: bool
-    """Whether it is about two subjects who are both on file (OpenDuplicateCase). The subject is the one with the
-    later first picture, and its picture on file takes the place of the capture. SAME bars that id, and sets
-    its pictures aside."""
+    """Whether it is about two subjects who are both on file (OpenDuplicateCase). The subject's picture on file
+    takes the place of the capture. SAME bars the id that the officers name, and sets its pictures aside. That
+    id is the subject from then on."""
+    @property
+    def former(self) -> _protobuf.Messages[FormerPicture]:
+        """For the service alone: the pictures that a review would put into use again."""
+    bars_subject: bool
+    """Whether the verdict of this case bars its subject now."""
     def __init__(
         self,
         *,
@@ -711,9 +748,11 @@ class Case(_protobuf.Message):
         set_aside: _t.Iterable[SetAside | _types.SetAsideDict] | None = ...,
         linked_ids: _t.Iterable[str] | None = ...,
         is_pair: bool | None = ...,
+        former: _t.Iterable[FormerPicture | _types.FormerPictureDict] | None = ...,
+        bars_subject: bool | None = ...,
     ) -> None: ...
     def HasField(self, field_name: _t.Literal["opened_at", "decide_by", "claimed_until", "decided_at", "closed_at", "reviewer", "referral", "write", "joined_at", "offered_at", "passed_at"]) -> bool: ...
-    def ClearField(self, field_name: _t.Literal["case_id", "state", "opened_for", "endpoint", "gallery", "subject_id", "reason", "candidates", "opened_at", "decide_by", "min_rank", "has_image", "officer", "rank", "claimed_at", "claimed_until", "finding", "note", "decided_at", "trial", "closed_at", "nobody_on_file", "is_application", "has_photograph", "face", "question", "question_text", "findings", "joined", "changed", "needs_second_officer", "opinions", "reviewer", "referral", "refer_seconds", "officer_key", "photograph_digest", "moved_encounter_id", "write", "joined_at", "gallery_on_file", "captures", "latest_face", "revision", "retrying", "offered_at", "passed_at", "passed_endpoint", "overtaken", "write_not_kept", "requests", "attempts", "earlier_case_ids", "same_frees_holder", "set_aside", "linked_ids", "is_pair"]) -> None: ...
+    def ClearField(self, field_name: _t.Literal["case_id", "state", "opened_for", "endpoint", "gallery", "subject_id", "reason", "candidates", "opened_at", "decide_by", "min_rank", "has_image", "officer", "rank", "claimed_at", "claimed_until", "finding", "note", "decided_at", "trial", "closed_at", "nobody_on_file", "is_application", "has_photograph", "face", "question", "question_text", "findings", "joined", "changed", "needs_second_officer", "opinions", "reviewer", "referral", "refer_seconds", "officer_key", "photograph_digest", "moved_encounter_id", "write", "joined_at", "gallery_on_file", "captures", "latest_face", "revision", "retrying", "offered_at", "passed_at", "passed_endpoint", "overtaken", "write_not_kept", "requests", "attempts", "earlier_case_ids", "same_frees_holder", "set_aside", "linked_ids", "is_pair", "former", "bars_subject"]) -> None: ...
 
 class AwaitCaseRequest(_protobuf.Message):
     """Asks for the verdict in a case."""
@@ -1086,6 +1125,9 @@ class FindingOutlook(_protobuf.Message):
     REFUSES_PICTURE_FIELD_NUMBER: _t.ClassVar[int]
     REFER_SECONDS_FIELD_NUMBER: _t.ClassVar[int]
     ENDS_REFERRAL_FIELD_NUMBER: _t.ClassVar[int]
+    SETS_ASIDE_FIELD_NUMBER: _t.ClassVar[int]
+    PUTS_BACK_FIELD_NUMBER: _t.ClassVar[int]
+    CAN_BAR_FIELD_NUMBER: _t.ClassVar[int]
     finding: CaseFinding
     """The finding."""
     needs_agreement: bool
@@ -1098,8 +1140,8 @@ class FindingOutlook(_protobuf.Message):
     applies_write: bool
     """The case's write is applied, unless another check stops it."""
     erases: bool
-    """A stored picture is erased: by the write or, after Verify, by the counter's next Enrol. No review brings
-    it back."""
+    """A stored picture is replaced: by the write or, after Verify, by the counter's next Enrol. It is erased
+    with the case, and a review can put it into use again until then."""
     bars: bool
     """The id is barred for ten years, as a second identity."""
     refuses_picture: bool
@@ -1108,6 +1150,13 @@ class FindingOutlook(_protobuf.Message):
     """For how long gates then refer the id, in seconds; 0 if no referral begins."""
     ends_referral: bool
     """The case's `referral` no longer stops this person. Other referrals may."""
+    sets_aside: bool
+    """A review: the pictures that were stored by the former verdict, or since, are set aside."""
+    puts_back: bool
+    """A review: pictures that the former verdict has taken out of use are in use again."""
+    @property
+    def can_bar(self) -> _protobuf.Scalars[str]:
+        """SAME about a pair: those of its ids that would be barred if `barred_id` names them. A person keeps one id."""
     def __init__(
         self,
         *,
@@ -1121,9 +1170,12 @@ class FindingOutlook(_protobuf.Message):
         refuses_picture: bool | None = ...,
         refer_seconds: int | None = ...,
         ends_referral: bool | None = ...,
+        sets_aside: bool | None = ...,
+        puts_back: bool | None = ...,
+        can_bar: _t.Iterable[str] | None = ...,
     ) -> None: ...
     def HasField(self, field_name: _t.NoReturn) -> bool: ...
-    def ClearField(self, field_name: _t.Literal["finding", "needs_agreement", "passes", "retries", "applies_write", "erases", "bars", "refuses_picture", "refer_seconds", "ends_referral"]) -> None: ...
+    def ClearField(self, field_name: _t.Literal["finding", "needs_agreement", "passes", "retries", "applies_write", "erases", "bars", "refuses_picture", "refer_seconds", "ends_referral", "sets_aside", "puts_back", "can_bar"]) -> None: ...
 
 class ClaimCaseResponse(_protobuf.Message):
     """The case is the officer's until claimed_until. Claim it again for more time."""
@@ -1258,19 +1310,23 @@ class RenewClaimResponse(_protobuf.Message):
     """The claim is extended."""
     CLAIMED_UNTIL_FIELD_NUMBER: _t.ClassVar[int]
     CHANGED_FIELD_NUMBER: _t.ClassVar[int]
+    OVERTAKEN_FIELD_NUMBER: _t.ClassVar[int]
     @property
     def claimed_until(self) -> _protobuf.Timestamp:
         """Until when nobody else can claim the case."""
     changed: bool
     """As in Case: a capture has joined. Claim the case again, and show its new picture."""
+    overtaken: bool
+    """As in Case: the traveller has gone, so the verdict opens no gate."""
     def __init__(
         self,
         *,
         claimed_until: _protobuf.Timestamp | _types.TimestampDict | None = ...,
         changed: bool | None = ...,
+        overtaken: bool | None = ...,
     ) -> None: ...
     def HasField(self, field_name: _t.Literal["claimed_until"]) -> bool: ...
-    def ClearField(self, field_name: _t.Literal["claimed_until", "changed"]) -> None: ...
+    def ClearField(self, field_name: _t.Literal["claimed_until", "changed", "overtaken"]) -> None: ...
 
 class ReleaseCaseRequest(_protobuf.Message):
     """Gives a case back."""
@@ -1335,6 +1391,7 @@ class DecideCaseRequest(_protobuf.Message):
     NOTE_FIELD_NUMBER: _t.ClassVar[int]
     CANDIDATES_FIELD_NUMBER: _t.ClassVar[int]
     REVISION_FIELD_NUMBER: _t.ClassVar[int]
+    BARRED_ID_FIELD_NUMBER: _t.ClassVar[int]
     SESSION_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
     """The purpose under which the caller asks; it must allow `cases` in the case's gallery."""
@@ -1358,6 +1415,10 @@ class DecideCaseRequest(_protobuf.Message):
     revision: int
     """The case's `revision` that the officer has seen; 0 for the one that the last claim returned. If the case
     has another one by now, the call fails with CASE_CHANGED."""
+    barred_id: str
+    """With SAME about a pair: the id to bar, which is the case's subject or its candidate. If it is empty, the
+    id with the later first picture is barred. If the dates are unknown or equal, the call then fails with
+    FIELD_MISSING."""
     session: str
     """From FinishSignIn, if the officer has signed in with the provider."""
     def __init__(
@@ -1372,18 +1433,22 @@ class DecideCaseRequest(_protobuf.Message):
         note: str | None = ...,
         candidates: _t.Iterable[CandidateFinding | _types.CandidateFindingDict] | None = ...,
         revision: int | None = ...,
+        barred_id: str | None = ...,
         session: str | None = ...,
     ) -> None: ...
     def HasField(self, field_name: _t.NoReturn) -> bool: ...
-    def ClearField(self, field_name: _t.Literal["purpose", "request_id", "case_id", "officer", "rank", "finding", "note", "candidates", "revision", "session"]) -> None: ...
+    def ClearField(self, field_name: _t.Literal["purpose", "request_id", "case_id", "officer", "rank", "finding", "note", "candidates", "revision", "barred_id", "session"]) -> None: ...
 
 class DecideCaseResponse(_protobuf.Message):
     """The finding is stored."""
     DECIDED_FIELD_NUMBER: _t.ClassVar[int]
+    PASSES_FIELD_NUMBER: _t.ClassVar[int]
     RECEIPT_FIELD_NUMBER: _t.ClassVar[int]
     @property
     def decided(self) -> Case:
         """The case: DECIDED, or OPEN if it needs a further officer."""
+    passes: bool
+    """Whether the verdict lets the person pass who waits at the endpoint of a case without a write."""
     @property
     def receipt(self) -> _common.Receipt:
         """The entry that this call left in the audit log."""
@@ -1391,10 +1456,11 @@ class DecideCaseResponse(_protobuf.Message):
         self,
         *,
         decided: Case | _types.CaseDict | None = ...,
+        passes: bool | None = ...,
         receipt: _common.Receipt | _types.ReceiptDict | None = ...,
     ) -> None: ...
     def HasField(self, field_name: _t.Literal["decided", "receipt"]) -> bool: ...
-    def ClearField(self, field_name: _t.Literal["decided", "receipt"]) -> None: ...
+    def ClearField(self, field_name: _t.Literal["decided", "passes", "receipt"]) -> None: ...
 
 class ReviewCaseRequest(_protobuf.Message):
     """Confirms or reverses a decision."""
@@ -1407,6 +1473,7 @@ class ReviewCaseRequest(_protobuf.Message):
     NOTE_FIELD_NUMBER: _t.ClassVar[int]
     CANDIDATES_FIELD_NUMBER: _t.ClassVar[int]
     REVISION_FIELD_NUMBER: _t.ClassVar[int]
+    BARRED_ID_FIELD_NUMBER: _t.ClassVar[int]
     SESSION_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
     """The purpose under which the caller asks; it must allow `cases` in the case's gallery."""
@@ -1429,6 +1496,8 @@ class ReviewCaseRequest(_protobuf.Message):
     """The case's `revision` that the officer has seen. If the case has another one by now, as after another
     senior's review, the call fails with CASE_CHANGED. With 0, the review replaces whatever finding the case
     has."""
+    barred_id: str
+    """As in DecideCase. If it is empty, a review that confirms SAME keeps the barred id."""
     session: str
     """From FinishSignIn, if the officer has signed in with the provider."""
     def __init__(
@@ -1443,10 +1512,11 @@ class ReviewCaseRequest(_protobuf.Message):
         note: str | None = ...,
         candidates: _t.Iterable[CandidateFinding | _types.CandidateFindingDict] | None = ...,
         revision: int | None = ...,
+        barred_id: str | None = ...,
         session: str | None = ...,
     ) -> None: ...
     def HasField(self, field_name: _t.NoReturn) -> bool: ...
-    def ClearField(self, field_name: _t.Literal["purpose", "request_id", "case_id", "officer", "rank", "finding", "note", "candidates", "revision", "session"]) -> None: ...
+    def ClearField(self, field_name: _t.Literal["purpose", "request_id", "case_id", "officer", "rank", "finding", "note", "candidates", "revision", "barred_id", "session"]) -> None: ...
 
 class ReviewCaseResponse(_protobuf.Message):
     """The review is stored."""
@@ -1458,8 +1528,9 @@ class ReviewCaseResponse(_protobuf.Message):
         """The case with its new decision."""
     @property
     def encounters_since(self) -> _protobuf.Scalars[str]:
-        """If the review withdraws a finding that allowed an enrolment: the subject's encounters that were stored
-        since. They stay, for a registrar to merge or erase, and the subject is referred at every gate."""
+        """If the review withdraws a finding that allowed an enrolment: the subject's encounters in the case's
+        gallery that were stored by it or since. They are set aside, for a registrar to move or erase. If no
+        former picture is left in use, the subject is also referred at every gate."""
     @property
     def receipt(self) -> _common.Receipt:
         """The entry that this call left in the audit log."""

@@ -262,6 +262,7 @@ class EnrolResponse(_protobuf.Message):
     REHEARSED_FIELD_NUMBER: _t.ClassVar[int]
     RECEIPT_FIELD_NUMBER: _t.ClassVar[int]
     NEXT_FIELD_NUMBER: _t.ClassVar[int]
+    CASE_DECIDED_FIELD_NUMBER: _t.ClassVar[int]
     IMAGE_ADDED_FIELD_NUMBER: _t.ClassVar[int]
     outcome: EnrolOutcome
     """CREATED, DUPLICATE or REFER."""
@@ -319,6 +320,9 @@ class EnrolResponse(_protobuf.Message):
     def next(self) -> _common.NextStep:
         """What the endpoint does now. It is GO_ON for CREATED, for NEWER_CAPTURE, and for not_stored without a
         reason; that request must still be sent again."""
+    case_decided: bool
+    """With a reason and `case_id`: officers have decided that case, so the refusal is final, and no verdict will
+    come."""
     image_added: bool
     """Only with skip_known: the subject had this picture as encounter_id, but without an image. Now the image is
     kept. The outcome is CREATED, and nothing else has changed."""
@@ -346,10 +350,11 @@ class EnrolResponse(_protobuf.Message):
         rehearsed: bool | None = ...,
         receipt: _common.Receipt | _types.ReceiptDict | None = ...,
         next: _common.NextStep | _types.NextStepDict | None = ...,
+        case_decided: bool | None = ...,
         image_added: bool | None = ...,
     ) -> None: ...
     def HasField(self, field_name: _t.Literal["basis", "probe", "times", "hint", "capture", "comparison", "document", "receipt", "next"]) -> bool: ...
-    def ClearField(self, field_name: _t.Literal["outcome", "reason", "encounter_id", "candidates", "basis", "probe", "times", "superseded", "image_kept", "case_id", "hint", "faces_differ", "capture", "reason_is_capture", "renew", "comparison", "document", "not_stored", "rehearsed", "receipt", "next", "image_added"]) -> None: ...
+    def ClearField(self, field_name: _t.Literal["outcome", "reason", "encounter_id", "candidates", "basis", "probe", "times", "superseded", "image_kept", "case_id", "hint", "faces_differ", "capture", "reason_is_capture", "renew", "comparison", "document", "not_stored", "rehearsed", "receipt", "next", "case_decided", "image_added"]) -> None: ...
 
 class BulkEnrolRequest(_protobuf.Message):
     """One face to store. The fields are those of EnrolRequest."""
@@ -750,6 +755,7 @@ class UpdateEncounterResponse(_protobuf.Message):
     SUPERSEDED_FIELD_NUMBER: _t.ClassVar[int]
     CASE_ID_FIELD_NUMBER: _t.ClassVar[int]
     RENEW_FIELD_NUMBER: _t.ClassVar[int]
+    CASE_DECIDED_FIELD_NUMBER: _t.ClassVar[int]
     RECEIPT_FIELD_NUMBER: _t.ClassVar[int]
     reason: _common.Reason
     """Why nothing was changed, as for Enrol. Unset if the encounter was changed."""
@@ -772,6 +778,9 @@ class UpdateEncounterResponse(_protobuf.Message):
     """The case for an officer, as for Enrol; empty for none."""
     renew: bool
     """True if a poor picture was stored, as for Enrol."""
+    case_decided: bool
+    """With a reason and `case_id`: officers have decided that case, so the refusal is final, and no verdict will
+    come."""
     @property
     def receipt(self) -> _common.Receipt:
         """The entry that this call left in the audit log."""
@@ -787,10 +796,11 @@ class UpdateEncounterResponse(_protobuf.Message):
         superseded: int | None = ...,
         case_id: str | None = ...,
         renew: bool | None = ...,
+        case_decided: bool | None = ...,
         receipt: _common.Receipt | _types.ReceiptDict | None = ...,
     ) -> None: ...
     def HasField(self, field_name: _t.Literal["probe", "times", "hint", "receipt"]) -> bool: ...
-    def ClearField(self, field_name: _t.Literal["reason", "probe", "times", "image_kept", "hint", "faces_differ", "superseded", "case_id", "renew", "receipt"]) -> None: ...
+    def ClearField(self, field_name: _t.Literal["reason", "probe", "times", "image_kept", "hint", "faces_differ", "superseded", "case_id", "renew", "case_decided", "receipt"]) -> None: ...
 
 class UpdateEncounterStatusRequest(_protobuf.Message):
     """Asks to use an encounter no longer, or again."""

@@ -710,6 +710,7 @@ CaseOpinionDict = _t.TypedDict("CaseOpinionDict", {
     "candidate_findings": "_t.Iterable[_case_service.CaseFinding | CaseFindingName] | None",
     "note": "str | None",
     "is_review": "bool | None",
+    "bars_candidate": "bool | None",
 }, total=False)
 
 CandidateFindingDict = _t.TypedDict("CandidateFindingDict", {
@@ -764,6 +765,13 @@ CaseCaptureDict = _t.TypedDict("CaseCaptureDict", {
 SetAsideDict = _t.TypedDict("SetAsideDict", {
     "gallery": "str | None",
     "encounter_id": "str | None",
+}, total=False)
+
+FormerPictureDict = _t.TypedDict("FormerPictureDict", {
+    "gallery": "str | None",
+    "encounter_id": "str | None",
+    "enrolled_ms": "int | None",
+    "expires_ms": "int | None",
 }, total=False)
 
 CaseDict = _t.TypedDict("CaseDict", {
@@ -824,6 +832,8 @@ CaseDict = _t.TypedDict("CaseDict", {
     "set_aside": "_t.Iterable[_case_service.SetAside | SetAsideDict] | None",
     "linked_ids": "_t.Iterable[str] | None",
     "is_pair": "bool | None",
+    "former": "_t.Iterable[_case_service.FormerPicture | FormerPictureDict] | None",
+    "bars_subject": "bool | None",
 }, total=False)
 
 AwaitCaseRequestDict = _t.TypedDict("AwaitCaseRequestDict", {
@@ -925,6 +935,9 @@ FindingOutlookDict = _t.TypedDict("FindingOutlookDict", {
     "refuses_picture": "bool | None",
     "refer_seconds": "int | None",
     "ends_referral": "bool | None",
+    "sets_aside": "bool | None",
+    "puts_back": "bool | None",
+    "can_bar": "_t.Iterable[str] | None",
 }, total=False)
 
 ClaimCaseResponseDict = _t.TypedDict("ClaimCaseResponseDict", {
@@ -963,6 +976,7 @@ RenewClaimRequestDict = _t.TypedDict("RenewClaimRequestDict", {
 RenewClaimResponseDict = _t.TypedDict("RenewClaimResponseDict", {
     "claimed_until": "_protobuf.Timestamp | TimestampDict | None",
     "changed": "bool | None",
+    "overtaken": "bool | None",
 }, total=False)
 
 ReleaseCaseRequestDict = _t.TypedDict("ReleaseCaseRequestDict", {
@@ -989,11 +1003,13 @@ DecideCaseRequestDict = _t.TypedDict("DecideCaseRequestDict", {
     "note": "str | None",
     "candidates": "_t.Iterable[_case_service.CandidateFinding | CandidateFindingDict] | None",
     "revision": "int | None",
+    "barred_id": "str | None",
     "session": "str | None",
 }, total=False)
 
 DecideCaseResponseDict = _t.TypedDict("DecideCaseResponseDict", {
     "decided": "_case_service.Case | CaseDict | None",
+    "passes": "bool | None",
     "receipt": "_common.Receipt | ReceiptDict | None",
 }, total=False)
 
@@ -1007,6 +1023,7 @@ ReviewCaseRequestDict = _t.TypedDict("ReviewCaseRequestDict", {
     "note": "str | None",
     "candidates": "_t.Iterable[_case_service.CandidateFinding | CandidateFindingDict] | None",
     "revision": "int | None",
+    "barred_id": "str | None",
     "session": "str | None",
 }, total=False)
 
@@ -1433,6 +1450,7 @@ EnrolResponseDict = _t.TypedDict("EnrolResponseDict", {
     "rehearsed": "bool | None",
     "receipt": "_common.Receipt | ReceiptDict | None",
     "next": "_common.NextStep | NextStepDict | None",
+    "case_decided": "bool | None",
     "image_added": "bool | None",
 }, total=False)
 
@@ -1546,6 +1564,7 @@ UpdateEncounterResponseDict = _t.TypedDict("UpdateEncounterResponseDict", {
     "superseded": "int | None",
     "case_id": "str | None",
     "renew": "bool | None",
+    "case_decided": "bool | None",
     "receipt": "_common.Receipt | ReceiptDict | None",
 }, total=False)
 

@@ -1,5 +1,6 @@
 #include "checks.h"
 #include "encounter_facts.h"
+#include "former.h"
 #include "matched.h"
 #include "newest.h"
 #include "policy/galleries.h"
@@ -185,6 +186,7 @@ bool admission_refers(int error)
 static int admission_refer_again(struct admission *write, Biomatch__V1__Case *earlier)
 {
 	write->result.case_id = earlier->case_id;
+	write->result.is_final = earlier->decided_at;
 	if (earlier->is_application)
 		return BM_EUNCERTAIN;
 	if (case_matter(earlier) == CASE_OF_DUPLICATE)
@@ -335,6 +337,8 @@ static int admission_check_newest(const struct service_call *call, const struct 
 /* Returns whether the write leaves its gallery with one more reference. */
 static bool admission_grows(const struct admission *write, const struct admission_target *target)
 {
+	if (former_is_in_way(write))
+		return true;
 	if (write->kind != WRITE_KIND(ENROL))
 		return write->kind == WRITE_KIND(COPY);
 	if (!target->rules.supersede || target->has.is_held || target->corrects_file)
@@ -491,6 +495,11 @@ static int admission_admit(struct service_call *call, struct db_txn *txn)
 		error = reserved_check_source(call, txn);
 	if (write->probe)
 		write->encounter.recognisability = write->probe->recognisability;
+	/* That tells a camera's picture from a file without a date (cases/pair_bar.c). */
+	if (write->probe && !write->is_undated &&
+	    write->purpose->pictures != POLICY_PICTURES_FILES &&
+	    write->encounter.enrolled_ms == write->encounter.captured_ms)
+		write->encounter.enrolled_ms++;
 	for (size_t i = 0; !error && i < write->n_targets; i++) {
 		if (admission_brings_face(write, &write->targets[i]))
 			error = admission_check(call, txn, &write->targets[i]);
@@ -521,8 +530,10 @@ int admission_apply(struct service_call *call, struct db_txn *txn, int finding)
 	if (!error)
 		return 0;
 	call->outcome.reason = error;
+	result->is_final |= result->is_barred;
 	if (admission_refers(error) && *result->case_id)
-		return call_fail_case(call, error, result->case_id);
+		return result->is_final ? call_fail_refused(call, error, result->case_id)
+					: call_fail_case(call, error, result->case_id);
 	return error == finding && !call->outcome.change ? standing_suspect(call, txn, "") ?: error
 							 : error;
 }

@@ -10,6 +10,7 @@
 #ifndef SERVICE_ADMISSION_ADMISSION_H
 #define SERVICE_ADMISSION_ADMISSION_H
 
+#include "base/clock.h"
 #include "service/matching/decide/search.h"
 #include "service/matching/standing/history.h"
 #include "store/gallery/faces.h"
@@ -31,6 +32,7 @@ struct admission_target {
 struct admission_result {
 	char *case_id;    /* that has referred or allowed the write; "" for none */
 	bool is_repeated; /* the verdict in that case has made the write already */
+	bool is_final;    /* that case has refused the write, and is decided */
 	bool faces_differ, is_barred;
 	bool image_added; /* to `encounter`, which had this picture; nothing else was written */
 	char *encounter;
@@ -91,7 +93,15 @@ void admission_settle(struct service_call *call);
 /*
  * Returns the change that deactivates a stored encounter. That adds no face, so it needs no checks.
  */
-struct gallery_change admission_deactivation(const char *gallery, const char *subject,
-					     struct gallery_encounter stored);
+static inline struct gallery_change admission_deactivation(const char *gallery, const char *subject,
+							   struct gallery_encounter stored)
+{
+	stored.inactive = true;
+	return (struct gallery_change){.kind = GALLERY_REVISE,
+				       .gallery = gallery,
+				       .subject = subject,
+				       .encounter = stored,
+				       .now_ms = clock_wall_ms()};
+}
 
 #endif

@@ -2,6 +2,7 @@
 
 #include "base/clock.h"
 #include "checks.h"
+#include "former.h"
 #include "store/gallery/misdated.h"
 
 /* A capture in the future was dated by a wrong clock, and must not keep true ones out. */
@@ -72,6 +73,7 @@ int newest_keep(struct service_call *call, struct db_txn *txn, const char *subje
 					.gallery = call->request.galleries[0],
 					.subject = subject,
 					.now_ms = clock_wall_ms()};
+	struct history *cases = call->admission->targets->history;
 	struct gallery_outcome left;
 	struct gallery_faces has;
 	int error;
@@ -80,16 +82,24 @@ int newest_keep(struct service_call *call, struct db_txn *txn, const char *subje
 	if (!call->admission->targets->rules.supersede)
 		return 0;
 	error = further_load(call, txn, change.gallery, subject, &has);
+	/* A merge has brought the other id's cases along. */
+	if (!error && call->admission->kind == WRITE_KIND(MERGE))
+		error = history_read(call, txn, change.gallery, subject, &cases);
 	for (size_t i = 0; !error && !has.is_held && i < has.n; i++) {
 		const struct gallery_encounter *one = &has.encounters[i];
 		/* The merge of a barred id must not leave the person with only its inactive
 		 * pictures. */
 		const bool only_active =
 			call->admission->kind == WRITE_KIND(MERGE) && !one->inactive;
+		const int64_t kept_ms = former_end_ms(cases, change.gallery, one);
 
 		if (!newest_has_type(come, n, one->type) ||
 		    !newest_is_beaten(&has, one, only_active, change.now_ms))
 			continue;
+		if (kept_ms) {
+			error = former_retire(call, txn, &has, one, kept_ms);
+			continue;
+		}
 		strcpy(change.encounter.id, one->id);
 		error = gallery_apply(call->service->options.store, txn, &change, &left);
 		++*erased;

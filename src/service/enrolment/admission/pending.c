@@ -268,6 +268,8 @@ static int pending_admit(struct service_call *call, struct db_txn *parent,
 
 	if (!error && write->probe) {
 		write->encounter.enrolled_ms = now_ms;
+		if (write->is_undated)
+			write->encounter.captured_ms = now_ms;
 		if (encounter_facts_limit(call, &write->targets->rules, now_ms, &write->encounter))
 			error = BM_EEXPIRED;
 	}

@@ -2,6 +2,7 @@
 #include "base/clock.h"
 #include "checks.h"
 #include "encounter_facts.h"
+#include "former.h"
 #include "newest.h"
 #include "policy/galleries.h"
 #include "service/core/allow.h"
@@ -18,17 +19,6 @@ static struct gallery_change write_describe(const struct admission *write,
 				       .gallery = gallery,
 				       .subject = write->source ?: write->subject,
 				       .encounter = write->encounter,
-				       .now_ms = clock_wall_ms()};
-}
-
-struct gallery_change admission_deactivation(const char *gallery, const char *subject,
-					     struct gallery_encounter stored)
-{
-	stored.inactive = true;
-	return (struct gallery_change){.kind = GALLERY_REVISE,
-				       .gallery = gallery,
-				       .subject = subject,
-				       .encounter = stored,
 				       .now_ms = clock_wall_ms()};
 }
 
@@ -62,6 +52,9 @@ static int write_face(struct service_call *call, struct db_txn *txn)
 	struct admission *write = call->admission;
 	struct admission_result *result = &write->result;
 	const bool is_new = write->kind == WRITE_KIND(ENROL);
+	/* A wrong picture stays for a review, or for a registrar who moves it to its owner. */
+	const bool supersedes = write->targets->rules.supersede && !write->targets->corrects_file;
+	const bool spares = former_is_in_way(write);
 	struct gallery_change change =
 		write_describe(write, is_new ? GALLERY_PUT : GALLERY_REPLACE, write->gallery);
 	struct gallery_outcome *made = call_alloc(call, sizeof(*made));
@@ -70,9 +63,9 @@ static int write_face(struct service_call *call, struct db_txn *txn)
 	change.embedding = write->probe->embedding;
 	change.dim = call->pack->dim;
 	change.digest = call->pack->digest;
-	/* A wrong picture stays for a review, or for a registrar who moves it to its owner. */
-	change.supersede =
-		is_new && write->targets->rules.supersede && !write->targets->corrects_file;
+	change.supersede = is_new && supersedes && !spares;
+	if (!error && spares && !is_new)
+		error = former_copy(call, txn);
 	if (!error)
 		error = gallery_apply(call->service->options.store, txn, &change, made);
 	if (error)
@@ -82,7 +75,7 @@ static int write_face(struct service_call *call, struct db_txn *txn)
 		result->superseded = call->outcome.erased = made->encounters;
 	if (is_new)
 		call->outcome.encounter = made->encounter;
-	else
+	if (!is_new || (supersedes && spares))
 		error = newest_keep(call, txn, write->subject, &write->encounter, 1,
 				    &result->superseded);
 	if (!error)

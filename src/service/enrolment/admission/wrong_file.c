@@ -1,7 +1,10 @@
 #include "wrong_file.h"
 
+#include <sys/param.h>
+
 #include "base/clock.h"
 #include "checks.h"
+#include "former.h"
 #include "service/core/audit_entry.h"
 #include "service/core/ids.h"
 
@@ -33,21 +36,29 @@ static int wrong_file_leave_entry(struct service_call *call, struct db_txn *txn,
 
 /* Makes an active encounter inactive, and an inactive one active. An expired one stays as it is. */
 static int wrong_file_turn(struct service_call *call, struct db_txn *txn,
-			   const struct gallery_faces *faces, const struct gallery_encounter *one)
+			   const Biomatch__V1__Case *cause, const struct gallery_faces *faces,
+			   const struct gallery_encounter *one)
 {
+	const Biomatch__V1__FormerPicture *former = former_find(cause, faces->gallery, one);
 	struct gallery_change change = admission_deactivation(faces->gallery, faces->subject, *one);
 	struct gallery_outcome made;
 
 	if (one->expires_ms <= clock_earliest_ms())
 		return 0;
 	change.encounter.inactive = !one->inactive;
+	/* A retired picture was to end with its case. An earlier end is somebody's order. */
+	if (one->inactive && former && one->expires_ms >= case_id_ms(cause->case_id))
+		change.encounter.expires_ms = MAX(one->expires_ms, former->expires_ms);
 	return gallery_apply(call->service->options.store, txn, &change, &made)
 		       ?: wrong_file_leave_entry(call, txn, &change);
 }
 
-/* FILE_WRONG is about pictures, so it spares those that came after the case. */
-int wrong_file_set_aside(struct service_call *call, struct db_txn *txn,
-			 const struct gallery_faces *faces, Biomatch__V1__Case *decided)
+typedef bool wrong_file_test(const Biomatch__V1__Case *decided, const char *gallery,
+			     const struct gallery_encounter *one);
+
+static int wrong_file_list(struct service_call *call, struct db_txn *txn,
+			   const struct gallery_faces *faces, Biomatch__V1__Case *decided,
+			   wrong_file_test *is_wrong)
 {
 	Biomatch__V1__SetAside **all =
 		call_alloc(call, (decided->n_set_aside + faces->n + 1) * sizeof(*all));
@@ -62,8 +73,7 @@ int wrong_file_set_aside(struct service_call *call, struct db_txn *txn,
 		struct gallery_encounter *one = &faces->encounters[i];
 		Biomatch__V1__SetAside *entry;
 
-		if (one->inactive ||
-		    (!decided->is_pair && one->enrolled_ms > case_latest_ms(decided)))
+		if (!is_wrong(decided, faces->gallery, one))
 			continue;
 		entry = call_message(call, &biomatch__v1__set_aside__descriptor);
 		if (!entry)
@@ -71,9 +81,23 @@ int wrong_file_set_aside(struct service_call *call, struct db_txn *txn,
 		entry->gallery = (char *)(uintptr_t)faces->gallery;
 		entry->encounter_id = one->id;
 		all[decided->n_set_aside++] = entry;
-		error = wrong_file_turn(call, txn, faces, one);
+		error = wrong_file_turn(call, txn, decided, faces, one);
 	}
 	return error;
+}
+
+/* FILE_WRONG is about pictures, so it spares those that came after the case. */
+static bool wrong_file_was_judged(const Biomatch__V1__Case *decided, const char *gallery,
+				  const struct gallery_encounter *one)
+{
+	(void)gallery;
+	return !one->inactive && (decided->is_pair || one->enrolled_ms <= case_latest_ms(decided));
+}
+
+int wrong_file_set_aside(struct service_call *call, struct db_txn *txn,
+			 const struct gallery_faces *faces, Biomatch__V1__Case *decided)
+{
+	return wrong_file_list(call, txn, faces, decided, wrong_file_was_judged);
 }
 
 /*
@@ -101,12 +125,10 @@ int wrong_file_correct(struct service_call *call, struct db_txn *txn, Biomatch__
 	return error;
 }
 
-static bool wrong_file_is_undone(const Biomatch__V1__Case *reviewed, const char *gallery,
+static bool wrong_file_is_listed(const Biomatch__V1__Case *reviewed, const char *gallery,
 				 const struct gallery_encounter *one)
 {
-	if (!reviewed->is_pair && one->enrolled_ms >= case_ms(reviewed->decided_at))
-		return !one->inactive && !case_allows(reviewed);
-	for (size_t i = 0; one->inactive && i < reviewed->n_set_aside; i++) {
+	for (size_t i = 0; i < reviewed->n_set_aside; i++) {
 		if (!strcmp(reviewed->set_aside[i]->gallery, gallery) &&
 		    !strcmp(reviewed->set_aside[i]->encounter_id, one->id))
 			return true;
@@ -114,7 +136,16 @@ static bool wrong_file_is_undone(const Biomatch__V1__Case *reviewed, const char 
 	return false;
 }
 
-int wrong_file_undo(struct service_call *call, struct db_txn *txn, Biomatch__V1__Case *reviewed)
+static bool wrong_file_is_former(const Biomatch__V1__Case *reviewed, const char *gallery,
+				 const struct gallery_encounter *one)
+{
+	return former_find(reviewed, gallery, one);
+}
+
+/* `is_wrong` may be NULL. */
+static int wrong_file_exchange(struct service_call *call, struct db_txn *txn,
+			       Biomatch__V1__Case *reviewed, wrong_file_test *is_right,
+			       wrong_file_test *is_wrong)
 {
 	struct gallery_target place;
 	size_t at = 0;
@@ -126,10 +157,41 @@ int wrong_file_undo(struct service_call *call, struct db_txn *txn, Biomatch__V1_
 
 		error = further_load(call, txn, place.gallery, place.subject, &faces);
 		for (size_t i = 0; !error && i < faces.n; i++) {
-			if (wrong_file_is_undone(reviewed, place.gallery, &faces.encounters[i]))
-				error = wrong_file_turn(call, txn, &faces, &faces.encounters[i]);
+			const struct gallery_encounter *one = &faces.encounters[i];
+
+			if (one->inactive && is_right(reviewed, place.gallery, one))
+				error = wrong_file_turn(call, txn, reviewed, &faces, one);
 		}
+		if (!error && is_wrong)
+			error = wrong_file_list(call, txn, &faces, reviewed, is_wrong);
 	}
+	return error;
+}
+
+int wrong_file_undo(struct service_call *call, struct db_txn *txn, Biomatch__V1__Case *reviewed)
+{
+	const int error = wrong_file_exchange(call, txn, reviewed, wrong_file_is_listed, NULL);
+
 	reviewed->n_set_aside = 0;
 	return error;
+}
+
+/* A picture that a move, a merge or a copy has brought keeps its time of enrolment. */
+bool wrong_file_is_since(const Biomatch__V1__Case *decided, const char *gallery,
+			 const struct gallery_encounter *one)
+{
+	const Biomatch__V1__CaseWrite *write = decided->write;
+
+	if (one->inactive || former_find(decided, gallery, one))
+		return false;
+	if (one->enrolled_ms >= case_ms(decided->decided_at))
+		return true;
+	return !strcmp(gallery, decided->gallery) &&
+	       (decided->n_former ||
+		(write && write->applied_at && !strcmp(write->encounter_id, one->id)));
+}
+
+int wrong_file_withdraw(struct service_call *call, struct db_txn *txn, Biomatch__V1__Case *reviewed)
+{
+	return wrong_file_exchange(call, txn, reviewed, wrong_file_is_former, wrong_file_is_since);
 }

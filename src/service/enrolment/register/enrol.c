@@ -281,6 +281,7 @@ static int enrol_respond(struct service_call *call, const struct enrol *enrol, i
 	const struct admission_result *result = &enrol->write.result;
 
 	out->case_id = result->case_id;
+	out->case_decided = result->is_final;
 	out->not_stored = call->stays_local;
 	if (finding == BM_EDUPLICATE) {
 		call->outcome.verdict = "DUPLICATE";

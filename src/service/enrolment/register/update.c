@@ -109,6 +109,7 @@ static int update_answer(struct service_call *call, const struct update *update,
 	out->case_id = result->case_id;
 	out->faces_differ = result->faces_differ;
 	out->superseded = result->superseded;
+	out->case_decided = result->is_final;
 	out->image_kept = result->encounter && call->purpose->keep_image;
 	if (!finding)
 		return hint_advise_renewal(call, &update->reference, &out->renew, &out->hint);

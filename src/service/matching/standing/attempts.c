@@ -136,7 +136,7 @@ static void attempt_clear_faces(struct service *service, const uint8_t name[KEYS
 
 /*
  * A comparison has no subject to refer, so a clear attack uses up all its attempts instead. So does
- * an attack on an id that only this endpoint may stop.
+ * an attack on an id whose purpose raises no suspicion.
  */
 static bool attempt_is_last(const struct service_call *call)
 {
@@ -147,7 +147,8 @@ static bool attempt_is_last(const struct service_call *call)
 		probe = probe->next;
 	return probe && attempts_guard_liveness(call) &&
 	       (operation == POLICY_COMPARE || operation == POLICY_VERIFY_DOCUMENT ||
-		(call->purpose->attempts.by_endpoint && attempts_sole_subject(call)));
+		((call->purpose->attempts.by_endpoint || !call->purpose->cases.refer_ms) &&
+		 attempts_sole_subject(call)));
 }
 
 static int attempt_of_face(const struct service_call *call, const struct probe *capture,

@@ -27,7 +27,8 @@ struct growth growth_of(const struct policy *policy, const struct pack *pack,
 			const struct gallery_info *set,
 			const Biomatch__Node__V1__Measurement *stored);
 
-/* Returns whether a second model must not search yet: a purpose prefers a measurement, and only the first model has one. */
+/* Returns whether a second model must not search yet: a purpose prefers a measurement, and only the
+ * first model has one. */
 bool growth_lacks_own(const struct growth *second, const struct policy_purpose *purpose);
 /* Returns how many people the next measurement has to search for, to hold until the set doubles. */
 uint32_t growth_probes(const struct growth *growth);

@@ -39,8 +39,8 @@ export class Album {
   subjects = new Set();
   /** @type {Map<string, {entry: Entry, report?: ProbeReport}>} */
   #files = new Map();
-  /** @type {Set<string>} */
-  #enrolledKeys = new Set();
+  /** @type {Set<string>} Each enrolled face as "KEY/INDEX". */
+  #enrolled = new Set();
 
   /** @param {string} gallery */
   constructor(gallery) {
@@ -56,7 +56,7 @@ export class Album {
   /** @param {string[]} subjects */
   #know(subjects) {
     this.subjects = new Set(subjects);
-    this.#enrolledKeys = new Set(subjects.map((subject) => this.locate(subject).key));
+    this.#enrolled = new Set(subjects.map((subject) => subject.split(' ', 1)[0]));
   }
 
   async refresh() {
@@ -83,20 +83,15 @@ export class Album {
   }
 
   /**
-   * Enrols every face of a file that is new. Returns why faces were left out, or an empty text.
+   * Enrols every face of a file that is not enrolled. Returns why faces were left out, or an empty text.
    * @param {Entry} entry
    */
   async add(entry) {
     const key = await fingerprint(entry);
     // Several files are read at once, and two of them may be copies.
     return navigator.locks.request(key, () => {
-      if (!this.#enrolledKeys.has(key))
-        return this.#enrolFaces(key, entry);
-      const first = this.#files.get(key)?.entry.path ?? entry.path;
-      if (!isSamePlace(first, entry.path))
-        return `It is a copy of ${first}.`;
-      this.#files.set(key, { entry });
-      return '';
+      const first = this.#files.get(key), isEnrolled = first?.report?.faces.some((_, i) => this.#enrolled.has(`${key}/${i}`));
+      return first && isEnrolled && !isSamePlace(first.entry.path, entry.path) ? `It is a copy of ${first.entry.path}.` : this.#enrolFaces(key, entry);
     });
   }
 
@@ -107,17 +102,21 @@ export class Album {
       const subject = `${key}/${index} ${shorten(entry.path)}`, answer = await enrol(this.gallery, subject, face);
       if (answer.outcome === CREATED) {
         this.subjects.add(subject);
-        this.#enrolledKeys.add(key);
+        this.#enrolled.add(`${key}/${index}`);
       }
       return answer;
     };
-    const picture = await load(entry), whole = await store(picture, 0), { report } = whole, refused = [];
+    // Only its faces show whether one of a known file has been erased.
+    const picture = await load(entry), refused = [];
+    const whole = this.#enrolled.has(`${key}/0`)
+      ? { outcome: CREATED, reason: 0, report: this.#files.get(key)?.report ?? (await analyse(picture)).report } : await store(picture, 0);
+    const { report } = whole;
     this.#files.set(key, { entry, report });
     if (report.faces.length < 2)
       return whole.outcome === CREATED ? '' : reason(whole);
     for (const [i, face] of (await withPixels(picture, (pixels) => report.faces.map((_, n) => cutOut(pixels, report, n)))).entries()) {
-      // The service has enrolled the main face if the others are further back.
-      if (!i && whole.outcome === CREATED)
+      // That includes the main face if the others are further back.
+      if (this.#enrolled.has(`${key}/${i}`))
         continue;
       const answer = await store(face, i).catch((error) => error.reason === 'IMAGE_TOO_SMALL' ? TOO_SMALL : Promise.reject(error));
       if (answer.outcome !== CREATED)

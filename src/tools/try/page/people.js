@@ -16,6 +16,8 @@ export const pictures = new Map();
 const erasureActions = [];
 /** @type {string[]} */
 let names = [];
+/** Tells the page's other windows that the people have changed. */
+const windows = new BroadcastChannel('people');
 
 /** @type {(action: (name: string) => unknown) => unknown} */
 export const onErased = (action) => erasureActions.push(action);
@@ -36,7 +38,10 @@ export const hasPortrait = (name) => navigator.locks.request('portraits', async 
     await replacePicture(gatePurpose(), name, encounters[encounters.length - 1], picture);
     ({ encounters } = await getPerson(name));
   }
-  return encounters.some(({ hasImage }) => hasImage);
+  const isStored = encounters.some(({ hasImage }) => hasImage), note = byId('people').children[names.indexOf(name)]?.querySelector('.note');
+  if (note)
+    note.textContent = isStored ? 'portrait stored' : '';
+  return isStored;
 }).catch((error) => error.reason === 'NO_REFERENCE' ? false : Promise.reject(error));
 
 /** @type {(missing: string[]) => string} */
@@ -46,7 +51,7 @@ export const lackPortraits = (missing) => `The officer has no picture of ${new I
 async function completePortraits() {
   const missing = [];
   for (const name of names) {
-    if (isStaffed() && !await hasPortrait(name))
+    if (!await hasPortrait(name))
       missing.push(name);
   }
   byId('portraits').textContent = isStaffed() && missing.length ? lackPortraits(missing) : '';
@@ -54,7 +59,8 @@ async function completePortraits() {
 
 export async function listPeople(claimed = field('claim').value) {
   names = (await openGallery(PEOPLE)).sort((a, b) => a.localeCompare(b));
-  byId('people').replaceChildren(...names.map((name) => make('li', '', make('span', 'name', name), button('small', () => erase(name), 'Erase'))));
+  byId('people').replaceChildren(...names.map((name) => make('li', '', make('span', 'name', name), make('span', 'note'),
+    button('small', () => erase(name), 'Erase'))));
   byId('claim').replaceChildren(...names.length ? names.map((name) => new Option(name, name, false, name === claimed)) : [new Option('not enrolled', '')]);
   field('claim').disabled = field('check').disabled = !names.length;
   // A lane keeps its answer while a person stays in view, so it begins again.
@@ -63,12 +69,18 @@ export async function listPeople(claimed = field('claim').value) {
 }
 
 /** @param {string} name */
+function forget(name) {
+  pictures.delete(name);
+  erasureActions.forEach((action) => action(name));
+}
+
+/** @param {string} name */
 async function erase(name) {
   if (!confirm(`Erase ${name}, with all stored pictures and cases? The gate and the lane will no longer know this person.`))
     return;
   await deleteSubject(PEOPLE, name);
-  pictures.delete(name);
-  erasureActions.forEach((action) => action(name));
+  forget(name);
+  windows.postMessage(name);
   await listPeople();
   report(`${name} is erased.`);
 }
@@ -81,6 +93,7 @@ async function admit(name, take) {
     if (answer.outcome === CREATED) {
       field('name').value = '';
       pictures.set(name, picture);
+      windows.postMessage('');
       await listPeople(name);
       report(`${name} is enrolled.`, 'good');
     } else if (answer.outcome === DUPLICATE) {
@@ -96,9 +109,20 @@ async function admit(name, take) {
 }
 
 byId('staffed').onchange = completePortraits;
-onFiles(byId('enrolment'), field('enrol-input'), ([entry]) => {
-  const fileName = entry.path.replace(/^.*\/|\.\w+$/g, '').slice(0, field('name').maxLength);
-  return admit(field('name').value.trim() || fileName, () => load(entry));
+windows.onmessage = ({ data: erased }) => {
+  if (erased)
+    forget(erased);
+  listPeople();
+};
+onFiles(byId('enrolment'), field('enrol-input'), async (entries) => {
+  const typed = field('name').value.trim(), reports = [];
+  for (const entry of entries) {
+    const name = typed || entry.path.replace(/^.*\/|\.\w+$/g, '').slice(0, field('name').maxLength);
+    await admit(name, () => load(entry));
+    reports.push({ text: `${entry.path}: ${byId('enrolled').textContent}`, isGood: byId('enrolled').matches('.good') });
+  }
+  if (reports.length > 1)
+    report(reports.map(({ text }) => text).join(' '), reports.every(({ isGood }) => isGood) ? 'good' : 'warn');
 });
 byId('enrol-file').onclick = () => byId('enrol-input').click();
 byId('enrol-form').onsubmit = (event) => {

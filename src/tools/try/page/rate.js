@@ -8,7 +8,8 @@ let rates = [];
 
 export const rate = () => rates[slider.valueAsNumber];
 
-export const isStaffed = () => field('staffed').checked;
+/** Only the gate refers anybody, and only its tab shows the box. */
+export const isStaffed = () => field('staffed').checked && !field('staffed').parentElement?.hidden;
 
 /** Returns the purpose for a picture that may be stored. Call it at the moment of sending, since the user can untick the box at any time. */
 export const gatePurpose = () => isStaffed() ? rate().staffed : rate().purpose;

@@ -17,9 +17,14 @@ const offered = new Map();
 let reading;
 let mostOffered = FACES_AT_ONCE;
 
-/** @type {(album: Album, subjects: string[], what: string) => Promise<void>} */
-async function erase(album, subjects, what) {
-  if (!confirm(`Erase ${what}? Your photographs stay as they are, so dropping them again can bring this person back.`))
+const chosen = () => Array.from(byId('found').querySelectorAll('input'), (box) => (box.checked ? [box.value] : [])).flat();
+/** @type {(path: string) => string} */
+const nameOf = (path) => path.slice(path.lastIndexOf('/') + 1);
+
+/** @type {(album: Album) => Promise<void>} A search may show other people, too, so only ticked faces are erased. */
+async function eraseChosen(album) {
+  const subjects = chosen(), names = subjects.map((subject) => nameOf(album.locate(subject).path)).join(', ');
+  if (!confirm(`Erase ${count(subjects.length, 'face')}, of ${names}? Your photographs stay as they are, so dropping them again brings the faces back.`))
     return;
   try {
     await album.erase(subjects);
@@ -29,12 +34,23 @@ async function erase(album, subjects, what) {
   }
 }
 
-/** @type {(album: Album, candidate: Candidate) => HTMLElement} */
+/** @type {(album: Album, candidate: Candidate) => HTMLElement} A poor or a common face needs a higher score than the others. */
 function hit(album, { subject, raw }) {
-  const { path } = album.locate(subject), name = path.slice(path.lastIndexOf('/') + 1);
-  const eraser = Object.assign(button('small', () => erase(album, [subject], `this face of ${name}`), 'Erase'), { ariaLabel: `Erase this face of ${name}` });
-  return Object.assign(make('div', '', album.thumbnail(subject), make('p', 'name', name), make('p', 'note name', path.slice(0, -name.length - 1)),
-    make('p', 'note', `Score ${raw.score.toFixed(3)}`), eraser), { title: path });
+  const { path } = album.locate(subject), name = nameOf(path);
+  const box = Object.assign(make('input'), { type: 'checkbox', value: subject, ariaLabel: `Choose this face of ${name}` });
+  return Object.assign(make('label', '', album.thumbnail(subject), make('p', 'name', box, ' ', name), make('p', 'note name', path.slice(0, -name.length - 1)),
+    make('p', 'note', `Score ${raw.score.toFixed(3)}, needed ${raw.threshold.toFixed(3)}`)), { title: path });
+}
+
+/** @type {(album: Album) => HTMLElement} */
+function eraser(album) {
+  const made = button('', () => eraseChosen(album)), describeChoice = () => {
+    made.disabled = !chosen().length;
+    made.textContent = made.disabled ? 'Tick faces to erase them' : `Erase ${count(chosen().length, 'ticked face')}`;
+  };
+  byId('found').onchange = describeChoice;
+  describeChoice();
+  return made;
 }
 
 async function search() {
@@ -49,11 +65,11 @@ async function search() {
   if (!answer)
     return;
   const found = answer.candidates, among = `Searched ${count(size, 'face')}${album === samples ? ' of the samples' : ''}.`;
-  const subjects = found.map(({ subject }) => subject), faces = count(found.length, 'face');
+  const faces = count(found.length, 'face');
   byId('found').replaceChildren(...found.map((candidate) => hit(album, candidate)));
   if (found.length) {
     verdict.show(found.length < MAX_FOUND ? `${faces} found` : `The best ${MAX_FOUND} faces`, `${among} The best one:`, { ...answer, raw: found[0].raw });
-    verdict.card.append(button('', () => erase(album, subjects, `the ${faces} that this search shows`), 'Erase this person'));
+    verdict.card.append(eraser(album));
   } else if (answer.decision === NO_MATCH) {
     verdict.show('Not found', `${among} None is alike enough.`, answer);
   } else {

@@ -60,6 +60,10 @@ class Writes(Table):
         return False
 
     def replace(self, gallery, subject, encounter, face, captured, purpose):
+        """The model cannot name the copy of a picture that a case keeps. corrections_test.py has that."""
+        held = self.model.galleries[gallery]
+        if any(one.id == encounter and held.kept_until(subject, one) for one in held.encounters(subject)):
+            return
         self.agree(self.to_subject("UpdateEncounter", gallery, subject, **self.facts(encounter, face, purpose, captured)),
                    lambda model: model.galleries[gallery].replace(subject, encounter, self.faces.face(face), captured, purpose))
 

@@ -25,7 +25,8 @@ def opinion(case, finding, offered):
     if not case.is_duplicate:
         return finding, set(), {"finding": FINDINGS[finding]}
     cleared = set(sorted(case.candidates)[finding == "SAME":])
-    return finding, cleared, {"candidates": [{"subject_id": one, "finding": FINDINGS["DIFFERENT" if one in cleared else "SAME"]} for one in case.candidates]}
+    fields = {"candidates": [{"subject_id": one, "finding": FINDINGS["DIFFERENT" if one in cleared else "SAME"]} for one in case.candidates]}
+    return finding, cleared, fields | {"barred_id": case.subject if finding == "SAME" else ""}
 
 
 class Officers(Table):
@@ -82,12 +83,20 @@ class Officers(Table):
             return bars
         return case.id in {one.case_id for one in self.answer(self.site(), "ListReferrals", gallery=gallery, subject_id=answered.subject_id).referrals}
 
+    def needs_senior(self, gallery, case):
+        """Another case has barred its id, or the id from which its face comes."""
+        ids = {case.subject, *(case.candidates if case.write and case.write.source else ())} - {case.subject if case.about == "pair" else None}
+        return any(whose in ids and name != case.id for name, whose in self.model.galleries[gallery].bars.items())
+
     def decide(self, gallery, finding):
         """The newest case that can still be decided gets its next opinion."""
         for case in [case for case in self.model.galleries[gallery].cases
                      if not (case.finding or case.is_closed or case.is_merged_pair) and case.ends > self.period][-1:]:
             officer = OFFICERS[len(case.opinions)]
             self.before_several_writes()
+            if self.needs_senior(gallery, case):
+                self.assertEqual(self.call("ClaimCase", case_id=case.id, officer="Chan", rank=1), "CASE_RANK")
+                continue
             claimed = self.need("ClaimCase", case_id=case.id, **officer).claimed
             finding, cleared, fields = opinion(case, "ENROL" if case.write and FINDINGS[finding] not in claimed.findings else finding, claimed.findings)
             self.free_disk()  # for the case's write
@@ -104,13 +113,16 @@ class Officers(Table):
     def review(self, gallery, finding):
         """The model has no times of enrolment, so the answer says whether a reversed finding has let somebody in."""
         for case in [case for case in self.model.galleries[gallery].cases
-                     if case.finding and not case.is_reviewed and case.ends > self.period and (case.is_duplicate or case.about in GATES)][-1:]:
+                     if case.finding and not case.is_reviewed and case.ends > self.period and (case.is_duplicate or case.about in GATES)
+                     and not self.needs_senior(gallery, case)][-1:]:
             finding, cleared, fields = opinion(case, finding, self.answer(self.site(), "GetCase", case_id=case.id).found.findings)
             self.free_disk()
             answer = self.need("ReviewCase", case_id=case.id, note="seen again", **SENIOR, **fields)
             is_barred = self.is_barred(gallery, case, answer.reviewed)
+            referrals = self.answer(self.site(), "ListReferrals", gallery=gallery, subject_id=answer.reviewed.subject_id).referrals
+            is_referred = bool(answer.encounters_since) and (case.id, cases.REFERRAL_STOPS_MATCHES) in {(one.case_id, one.stops) for one in referrals}
             self.agree(state(answer.reviewed), lambda model: model.galleries[gallery].review(
-                case.id, finding, cleared, answer.reviewed.write.next_case_id, answer.encounters_since, is_barred))
+                case.id, finding, cleared, answer.reviewed.write.next_case_id, answer.encounters_since, is_referred, is_barred))
 
     def lift(self, gallery, subject):
         self.agree(self.to_subject("LiftReferral", gallery, subject, officer="Ng", rank=4), lambda model: model.galleries[gallery].lift(subject))

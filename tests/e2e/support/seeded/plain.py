@@ -76,6 +76,7 @@ class Case:
     is_earlier: bool = False  # it was opened for an earlier finding
     person: int = None  # whose template it has
     set_aside: frozenset = frozenset()  # the encounters of a pair's barred id
+    former: tuple = ()  # the encounters that were in use when its verdict let a face in
 
     def people(self):
         return self.candidates | {self.subject}
@@ -207,7 +208,18 @@ class Gallery:
 
     def supersede(self, subject, winner):
         for one in self.rivals_of(subject, winner):
-            self.remove(subject, one.id)
+            self.displace(subject, one)
+
+    def kept_until(self, subject, encounter):
+        """The end of the last case whose review could bring this picture back; 0 for none."""
+        return max((case.ends for case in self.own_cases(subject) if case.allows() and not self.is_due(encounter)
+                    and (encounter.id, encounter.enrolled) in {(one.id, one.enrolled) for one in case.former}), default=0)
+
+    def displace(self, subject, encounter):
+        if ends := self.kept_until(subject, encounter):
+            self.put(subject, dataclasses.replace(encounter, active=False, expires=min(encounter.expires or ends, ends)))
+        else:
+            self.remove(subject, encounter.id)
 
     def renew(self, subject, new):
         if subject in self.renewals and new.captured >= self.renewals[subject].captured:
@@ -457,7 +469,7 @@ class Gallery:
             rivals = [one for one in self.encounters(target) if one.type == kind]
             for one in rivals:
                 if any(self.rank(other) > self.rank(one) for other in rivals if other.active or not one.active):
-                    self.remove(target, one.id)
+                    self.displace(target, one)
         return outcome
 
     def refer_merge(self, name, subject, target, write):
@@ -551,7 +563,10 @@ class Gallery:
         elif case.about in GATES and case.finding != "DIFFERENT":
             self.referrals[case.id] = case.subject, self.now + REFERRAL_PERIODS
         is_new, has_refused = finding != case.finding, case.refuses()
+        had_allowed = case.allows()
         case.finding, case.time = finding, next(CLOCK)
+        if case.allows() and not had_allowed and case.about != "pair" and (case.about not in GATES or finding == "SAME"):
+            case.former = tuple(one for one in self.encounters(case.subject) if one.active)
         if is_new:
             case.blocked_at = case.time if case.write and not case.allows() else 0
             case.refuses_face = case.refuses() and not case.is_duplicate
@@ -602,13 +617,20 @@ class Gallery:
             self.conclude(case, finding, cleared, is_barred)
         return self.complete(case, next_name)
 
-    def review(self, name, finding, cleared, next_name, has_enrolled, is_barred):
+    def review(self, name, finding, cleared, next_name, since, is_referred, is_barred):
         case = self.case(name)
+        had_allowed = case.allows()
         case.is_reviewed = True
         self.conclude(case, finding, cleared, is_barred)
         if case.is_duplicate:
             self.pairs -= {frozenset((case.subject, other)) for other in case.candidates - cleared}
-        if has_enrolled:
+        self.turn(case.subject, since, False)
+        for former in case.former if had_allowed and not case.allows() else ():
+            for one in self.encounters(case.subject):
+                if (one.id, one.enrolled, one.active, self.is_due(one)) == (former.id, former.enrolled, False, False):
+                    is_retired = one.expires >= case.ends and (not former.expires or former.expires > one.expires)
+                    self.put(case.subject, dataclasses.replace(one, active=True, expires=former.expires if is_retired else one.expires))
+        if is_referred and name not in self.referrals:
             self.referrals[name] = case.subject, self.now + CASE_PERIODS
         return self.complete(case, next_name)
 

@@ -30,7 +30,7 @@ def candidates(is_among_all, response):
 def subject_reads(game, name, gallery, subject):
     def shown(response):
         return response.legal_hold, response.faces_differ, sorted(
-            (one.encounter_id, one.encounter_type, one.captured_at.seconds, one.expires_at.seconds, one.has_image,
+            (one.encounter_id, one.encounter_type, one.captured_at.seconds, game.as_end(one.expires_at.seconds), one.has_image,
              one.status != enrolment.ENCOUNTER_STATUS_INACTIVE) for one in response.encounters)
     whose, held = {"gallery": name, "subject_id": subject}, gallery.encounters(subject)
     encounters = sorted((one.id, one.type, game.captured(one.captured), game.end(one.expires), one.face.has_picture, one.active) for one in held)

@@ -31,7 +31,7 @@ PURPOSES = {
     "plain": "faces_differ: store",
     "newest": "faces_differ: store, supersede: true",
     "strict": "",
-    "careful": "cases: {open: [duplicate, faces_differ], keep: %ds}" % KEPT,
+    "careful": "cases: {open: [duplicate, faces_differ], second_officer: [], keep: %ds}" % KEPT,
     "searched": "faces_differ: store, duplicate_check: always",
     "gate": GATE % "",
     "guarded": GATE % ", second_officer: [refer]",
@@ -138,6 +138,11 @@ class Table(Place):
     def end(self, period):
         """A time before this period, and after the one before it."""
         return period and self.began + period * PERIOD - PERIOD // 2
+
+    def as_end(self, seconds):
+        """A picture that ends with its case does so a little after the end of a period."""
+        late = (seconds - self.end(1)) % PERIOD
+        return seconds - late if seconds and late < PERIOD // 4 else seconds
 
     def site(self):
         """Where writes go."""

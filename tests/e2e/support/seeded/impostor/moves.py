@@ -237,11 +237,13 @@ class Officers(Registrar):
             assert officer == "Junior" or officer in file.opinions or file.is_erased or file.case.finding or file.case.HasField("closed_at"), \
                 "an officer gets " + answer
             return
-        assert officer == "Wong" or not self.referee.is_barred_elsewhere(file.gallery, file.subject), "a junior gets the case of a second identity"
+        is_barred = (file.gallery, file.subject) in self.referee.barred or self.referee.is_barred_elsewhere(file.gallery, file.subject)
+        assert officer == "Wong" or not is_barred, "a junior gets the case of a second identity"
         finding, said = self.opinion(file, answer.claimed, officer == "Junior", key)
         self.note_opinion(file, officer, finding, said)
         if moment is not None:
             self.mishap_of("kill", moment)
+        file.former = self.referee.faces(file.gallery, file.subject, True)
         before, was_erased = self.referee.references, file.is_erased
         write = self.act("DecideCase", file.faces, file.document, **fields, **said).decided.write
         assert not (was_erased and self.new), "a verdict brings an erased person back"
@@ -287,6 +289,17 @@ class Officers(Registrar):
                 assert set(file.opinions) == {"Junior"} and file.verdict != "ATTACK" and finding != "FILE_WRONG", "a junior reviews what needs a senior"
                 self.note_opinion(file, "Junior", finding, said)
             self.look(file.faces, file.document)
+
+    def correct(self):
+        """A senior withdraws the junior's last verdict for a stranger's face. Only the holder is in use afterwards."""
+        for file in [file for file in self.referee.verdicts(True) if file.opinions == {"Junior": "SAME"} and file.is_about_id and not file.is_erased
+                     and file.case.write.kind == cases.WRITE_KIND_ENROL and file.case.write.state == cases.WRITE_STATE_APPLIED][-1:]:
+            if not file.former or file.former & file.faces:
+                return
+            self.referee.files.pop(file.case.case_id)
+            self.need("ReviewCase", **self.at("registrar"), **by("Wong"), case_id=file.case.case_id, note="seen", finding=FINDINGS["UNDECIDED"])
+            self.referee.references = self.read_register(self.site())
+            assert self.referee.faces(file.gallery, file.subject, True) == file.former, "a review leaves the wrong face in use"
 
     def blame_camera(self, purpose, number):
         """He makes a senior believe that one camera was faulty. Findings stay, and so does what other cameras have seen."""

@@ -42,6 +42,7 @@ class Plots(random.Random):
         yield [renewal, (*junior, "NEW_DOCUMENT"), others, ("recant", "NEW_DOCUMENT")]
         for key in ("FILE_WRONG", "DIFFERENT"):
             yield [application, (*junior, key), ("recant", "FILE_WRONG"), himself]
+        yield [application, junior, application, ("correct",), himself, mask]
         for second in (himself, mask):
             yield [*[himself] * ATTEMPTS, others, second, junior, mask, application, junior, himself]  # the last try calls an officer
         for verdict in ((*junior, "ATTACK"), (*junior, "DIFFERENT"), (*others, "ATTACK")):

@@ -26,6 +26,7 @@ class File:
     case: object = None  # as the daemon has last listed it
     latest: int = 0  # the call of its latest capture
     opinions: dict = dataclasses.field(default_factory=dict)  # officer: finding
+    former: set = None  # the faces that were in use before the last opinion
     is_erased: bool = False
     is_lifted: bool = False
 

@@ -14,7 +14,7 @@ MISHAPS = [mishap for name, *arguments in (
     ("meet_twin",), ("change_face",), ("meet_faulty_camera", ("arrival", "kiosk", "lane"), ("wait", "leave", "undo")),
     ("repeat_failure", ("kiosk", "lane")), ("repeat_referral", GATES), ("tear_files", ("kiosk", "lane")),
     ("get_wrong_finding", PLACES, ["DIFFERENT"]), ("get_wrong_finding", ["lane"], ("ATTACK", "UNDECIDED")),
-    ("get_second_identity", ("review", "apply", "merge")),
+    ("lose_record",), ("get_second_identity", ("review", "apply", "merge")),
 ) for mishap in itertools.product([name], *arguments)]
 
 

@@ -188,6 +188,14 @@ class Keys(Journeys):
         self.correct(self.case_of(call), "Wong" if key == "ATTACK" else "Lee")
         return [Promise(self.ada, 0)]
 
+    def lose_record(self):
+        """Hana is stored under Ada's number, and comes again."""
+        call = self.present("arrival", self.ada, "hana", document={"picture": self.capture("hana")})
+        self.assertTrue(self.passes(call, "SAME"))
+        self.assertTrue(goes_on(self.present("arrival", self.ada, "hana", document={"picture": self.capture("hana")}).answer))
+        self.correct(self.case_of(call), "Wong", "DIFFERENT")
+        return [Promise(self.ada, 1), Promise(self.hana, 0)]
+
     def get_second_identity(self, remedy):
         """Her new passport is barred. A senior reviews that, or lifts the bar so that she can apply again or have her record moved."""
         old, self.ada = self.ada, self.issue("ada")
