@@ -3906,6 +3906,8 @@ export interface SearchPoint {
   threshold: number;
   /** People for whom a search found somebody who is no suspect. Unset if the threshold is extrapolated. */
   fpir: MeasuredShare | null;
+  /** Unset since 2.1.0, because `fpir` leaves the suspects out. */
+  fpir_without_suspects: MeasuredShare | null;
   /** People of whom a search missed the other encounters. Unset if too few have several. */
   fnir: MeasuredShare | null;
 }
@@ -4347,6 +4349,8 @@ export interface PlanImportResponse {
   keeps_images: boolean;
   /** The size at which enrolments are refused, because no measurement lets a purpose search more; unset for none. */
   pack_limit: SearchLimit | null;
+  /** Unset since 2.1.0, because the daemon measures a gallery as it grows. */
+  measured_limit: SearchLimit | null;
   /** The pattern of the gallery's IdRule. With the next two fields, it says which ids mean one subject. */
   id_pattern: string;
   /** The number of that rule's LetterCase. */

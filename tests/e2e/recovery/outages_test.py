@@ -14,25 +14,15 @@ import unittest
 import support  # noqa: F401
 from harness import BUILD, ROOT, WAIT, run, wait_for
 from outages import Case, Outages, Table
-from served import PEOPLE, POLICY, Client
+from served import Client
 
 DAY = 86400
 CLONE_NEWNET = 0x40000000  # os.unshare() came with Python 3.12
-# So many people must be in a gallery that is measured.
-MEASURED = 60
-MEASURING = """  - name: measuring
-    legal_basis: test
-    classes: [admin]
-    operations: [calibrate]
-    galleries: [people]
-    priority: bulk
-"""
 
 
 class Machine(Outages):
     """One that is set up to last, but for what has a case."""
 
-    policy = POLICY + MEASURING
     days = {"ca": 3650, "server": 365, "endpoint": 3600}
 
     def cert(self, kind: str, *arguments: str) -> None:
@@ -119,21 +109,6 @@ class Machine(Outages):
         self.assertGreater(self.daemon.events("address_missing"), 0)
         self.ip("address", "add", "127.0.0.1/8")
 
-    def measure(self) -> None:
-        done = self.cli("admin", "calibrate", "--gallery=people", "--purpose=measuring")
-        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-
-    def age_calibration(self) -> None:
-        for n in range(MEASURED):
-            os.makedirs(self.path("crowd/%d" % n))
-            os.symlink(PEOPLE + "/bea/01.jpg", self.path("crowd/%d/01.jpg" % n))
-        self.write("crowd.csv", "file,subject\n" + "".join("%d/01.jpg,C%d\n" % (n, n) for n in range(MEASURED)))
-        # With a list, one picture is stored for all of them, with a warning.
-        done = self.cli("lane", "enrol", "people", self.path("crowd"), "--list=" + self.path("crowd.csv"), "--purpose=gate")
-        self.assertEqual(done.returncode, 3, done.stdout + done.stderr)
-        self.measure()
-        self.go(335 * DAY)
-
     def replace_ca(self) -> None:
         """The next CA signs the names that the former one did. These and its list outlast the next case."""
         for name in ("ca.pem", "ca.key"):
@@ -173,7 +148,6 @@ CASES = (
     Case("The client CA has ended, and with it all that it signed", lambda m: m.go(3650 * DAY),
          "TLS", ("CERTIFICATE_EXPIRED", "BiomatchCertificateExpired (certificate client_ca)", "BiomatchCertificateExpired (certificate server)"),
          "the next CA in `server.client_ca`, and `biomatch renew --signer` for all that the former one signed", Machine.replace_ca),
-    Case("The calibration of a gallery is eleven months old", Machine.age_calibration, "", (), "nothing to do", lambda m: None),
 )
 
 

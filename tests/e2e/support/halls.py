@@ -22,10 +22,9 @@ purposes:
                   identify_stored, template, duplicates, calibrate, report, read_policy, walk], pictures: files, identify_for: admission, officers: stated,
      max_candidates: 5, raw_scores: true, renewals: true, keep_image: false}
   - {name: gate, legal_basis: test, classes: [admin], galleries: ["*"], priority: lane, target_fmr: 0.001, target_fpir: 0.01, gallery_size: 20,
-     operations: [verify, enrol], pictures: files, keep_image: true,
-     cases: {open: [refer, duplicate], second_officer: [], keep: 1h, keep_image: true, refer_for: 1h}}
+     operations: [verify, enrol], pictures: files, keep_image: true, cases: {open: [refer, duplicate], keep: 1h, keep_image: true, refer_for: 1h}}
   - {name: careful, legal_basis: test, classes: [admin], galleries: ["*"], priority: lane, target_fpir: 0.01, gallery_size: 20,
-     operations: [enrol], pictures: files, cases: {open: [duplicate], second_officer: [], keep: 1h}}
+     operations: [enrol], pictures: files, cases: {open: [duplicate], keep: 1h}}
 galleries:
   people: {standing: one, new_documents: true}
 """

@@ -96,6 +96,7 @@ LANES_POLICY = """  - name: carrier
     operations: [verify, enrol]
     galleries: [lanes]
     target_fmr: 0.1
+    neighbours: off
     target_fpir: 0.1
     gallery_size: 500
     max_candidates: 5

@@ -4008,6 +4008,8 @@ type PlanImportResponse struct {
 	KeepsImages bool `protobuf:"varint,4,opt,name=keeps_images,json=keepsImages,proto3" json:"keeps_images,omitempty"`
 	// The size at which enrolments are refused, because no measurement lets a purpose search more; unset for none.
 	PackLimit *SearchLimit `protobuf:"bytes,5,opt,name=pack_limit,json=packLimit,proto3" json:"pack_limit,omitempty"`
+	// Unset since 2.1.0, because the daemon measures a gallery as it grows.
+	MeasuredLimit *SearchLimit `protobuf:"bytes,6,opt,name=measured_limit,json=measuredLimit,proto3" json:"measured_limit,omitempty"`
 	// The pattern of the gallery's IdRule. With the next two fields, it says which ids mean one subject.
 	IdPattern string `protobuf:"bytes,7,opt,name=id_pattern,json=idPattern,proto3" json:"id_pattern,omitempty"`
 	// The number of that rule's LetterCase.
@@ -4083,6 +4085,13 @@ func (x *PlanImportResponse) GetKeepsImages() bool {
 func (x *PlanImportResponse) GetPackLimit() *SearchLimit {
 	if x != nil {
 		return x.PackLimit
+	}
+	return nil
+}
+
+func (x *PlanImportResponse) GetMeasuredLimit() *SearchLimit {
+	if x != nil {
+		return x.MeasuredLimit
 	}
 	return nil
 }
@@ -4798,7 +4807,7 @@ const file_biomatch_v1_enrolment_service_proto_rawDesc = "" +
 	"\apurpose\x18\x01 \x01(\tR\apurpose\x12\x1e\n" +
 	"\n" +
 	"references\x18\x02 \x01(\x04R\n" +
-	"references\"\x92\x03\n" +
+	"references\"\xbd\x03\n" +
 	"\x12PlanImportResponse\x12\x1a\n" +
 	"\bexamines\x18\x01 \x01(\bR\bexamines\x12\x1e\n" +
 	"\n" +
@@ -4807,7 +4816,8 @@ const file_biomatch_v1_enrolment_service_proto_rawDesc = "" +
 	"\bsearches\x18\x03 \x01(\bR\bsearches\x12!\n" +
 	"\fkeeps_images\x18\x04 \x01(\bR\vkeepsImages\x127\n" +
 	"\n" +
-	"pack_limit\x18\x05 \x01(\v2\x18.biomatch.v1.SearchLimitR\tpackLimit\x12\x1d\n" +
+	"pack_limit\x18\x05 \x01(\v2\x18.biomatch.v1.SearchLimitR\tpackLimit\x12?\n" +
+	"\x0emeasured_limit\x18\x06 \x01(\v2\x18.biomatch.v1.SearchLimitR\rmeasuredLimit\x12\x1d\n" +
 	"\n" +
 	"id_pattern\x18\a \x01(\tR\tidPattern\x12$\n" +
 	"\x0eid_letter_case\x18\b \x01(\rR\fidLetterCase\x12\x1d\n" +
@@ -4817,7 +4827,7 @@ const file_biomatch_v1_enrolment_service_proto_rawDesc = "" +
 	"supersedes\x18\n" +
 	" \x01(\bR\n" +
 	"supersedes\x12.\n" +
-	"\areceipt\x18\x0f \x01(\v2\x14.biomatch.v1.ReceiptR\areceiptJ\x04\b\x06\x10\aR\x0emeasured_limit\"\xc0\x01\n" +
+	"\areceipt\x18\x0f \x01(\v2\x14.biomatch.v1.ReceiptR\areceipt\"\xc0\x01\n" +
 	"\x12ExamineFileRequest\x12\x18\n" +
 	"\apurpose\x18\x01 \x01(\tR\apurpose\x12\x18\n" +
 	"\agallery\x18\x02 \x01(\tR\agallery\x12\x1d\n" +
@@ -5038,55 +5048,56 @@ var file_biomatch_v1_enrolment_service_proto_depIdxs = []int32{
 	42, // 63: biomatch.v1.FindErasuresResponse.erased:type_name -> biomatch.v1.ErasedRow
 	63, // 64: biomatch.v1.FindErasuresResponse.receipt:type_name -> biomatch.v1.Receipt
 	45, // 65: biomatch.v1.PlanImportResponse.pack_limit:type_name -> biomatch.v1.SearchLimit
-	63, // 66: biomatch.v1.PlanImportResponse.receipt:type_name -> biomatch.v1.Receipt
-	52, // 67: biomatch.v1.ExamineFileRequest.reference:type_name -> biomatch.v1.Probe
-	4,  // 68: biomatch.v1.ExamineFileResponse.known:type_name -> biomatch.v1.Encounter
-	3,  // 69: biomatch.v1.ExamineFileResponse.likeness:type_name -> biomatch.v1.Likeness
-	63, // 70: biomatch.v1.ExamineFileResponse.receipt:type_name -> biomatch.v1.Receipt
-	63, // 71: biomatch.v1.CompareFilesResponse.receipt:type_name -> biomatch.v1.Receipt
-	6,  // 72: biomatch.v1.EnrolmentService.Enrol:input_type -> biomatch.v1.EnrolRequest
-	8,  // 73: biomatch.v1.EnrolmentService.BulkEnrol:input_type -> biomatch.v1.BulkEnrolRequest
-	11, // 74: biomatch.v1.EnrolmentService.GetSubject:input_type -> biomatch.v1.GetSubjectRequest
-	13, // 75: biomatch.v1.EnrolmentService.GetImage:input_type -> biomatch.v1.GetImageRequest
-	15, // 76: biomatch.v1.EnrolmentService.DeleteEncounter:input_type -> biomatch.v1.DeleteEncounterRequest
-	17, // 77: biomatch.v1.EnrolmentService.DeleteSubject:input_type -> biomatch.v1.DeleteSubjectRequest
-	19, // 78: biomatch.v1.EnrolmentService.UpdateEncounter:input_type -> biomatch.v1.UpdateEncounterRequest
-	21, // 79: biomatch.v1.EnrolmentService.UpdateEncounterStatus:input_type -> biomatch.v1.UpdateEncounterStatusRequest
-	23, // 80: biomatch.v1.EnrolmentService.UpdateEncounterGalleries:input_type -> biomatch.v1.UpdateEncounterGalleriesRequest
-	25, // 81: biomatch.v1.EnrolmentService.MoveEncounter:input_type -> biomatch.v1.MoveEncounterRequest
-	27, // 82: biomatch.v1.EnrolmentService.MergeSubjects:input_type -> biomatch.v1.MergeSubjectsRequest
-	29, // 83: biomatch.v1.EnrolmentService.ListSubjects:input_type -> biomatch.v1.ListSubjectsRequest
-	32, // 84: biomatch.v1.EnrolmentService.CheckSubjects:input_type -> biomatch.v1.CheckSubjectsRequest
-	35, // 85: biomatch.v1.EnrolmentService.ReadTemplate:input_type -> biomatch.v1.ReadTemplateRequest
-	37, // 86: biomatch.v1.EnrolmentService.ListRenewals:input_type -> biomatch.v1.ListRenewalsRequest
-	41, // 87: biomatch.v1.EnrolmentService.FindErasures:input_type -> biomatch.v1.FindErasuresRequest
-	44, // 88: biomatch.v1.EnrolmentService.PlanImport:input_type -> biomatch.v1.PlanImportRequest
-	47, // 89: biomatch.v1.EnrolmentService.ExamineFile:input_type -> biomatch.v1.ExamineFileRequest
-	49, // 90: biomatch.v1.EnrolmentService.CompareFiles:input_type -> biomatch.v1.CompareFilesRequest
-	7,  // 91: biomatch.v1.EnrolmentService.Enrol:output_type -> biomatch.v1.EnrolResponse
-	10, // 92: biomatch.v1.EnrolmentService.BulkEnrol:output_type -> biomatch.v1.BulkEnrolResponse
-	12, // 93: biomatch.v1.EnrolmentService.GetSubject:output_type -> biomatch.v1.GetSubjectResponse
-	14, // 94: biomatch.v1.EnrolmentService.GetImage:output_type -> biomatch.v1.GetImageResponse
-	16, // 95: biomatch.v1.EnrolmentService.DeleteEncounter:output_type -> biomatch.v1.DeleteEncounterResponse
-	18, // 96: biomatch.v1.EnrolmentService.DeleteSubject:output_type -> biomatch.v1.DeleteSubjectResponse
-	20, // 97: biomatch.v1.EnrolmentService.UpdateEncounter:output_type -> biomatch.v1.UpdateEncounterResponse
-	22, // 98: biomatch.v1.EnrolmentService.UpdateEncounterStatus:output_type -> biomatch.v1.UpdateEncounterStatusResponse
-	24, // 99: biomatch.v1.EnrolmentService.UpdateEncounterGalleries:output_type -> biomatch.v1.UpdateEncounterGalleriesResponse
-	26, // 100: biomatch.v1.EnrolmentService.MoveEncounter:output_type -> biomatch.v1.MoveEncounterResponse
-	28, // 101: biomatch.v1.EnrolmentService.MergeSubjects:output_type -> biomatch.v1.MergeSubjectsResponse
-	31, // 102: biomatch.v1.EnrolmentService.ListSubjects:output_type -> biomatch.v1.ListSubjectsResponse
-	34, // 103: biomatch.v1.EnrolmentService.CheckSubjects:output_type -> biomatch.v1.CheckSubjectsResponse
-	36, // 104: biomatch.v1.EnrolmentService.ReadTemplate:output_type -> biomatch.v1.ReadTemplateResponse
-	39, // 105: biomatch.v1.EnrolmentService.ListRenewals:output_type -> biomatch.v1.ListRenewalsResponse
-	43, // 106: biomatch.v1.EnrolmentService.FindErasures:output_type -> biomatch.v1.FindErasuresResponse
-	46, // 107: biomatch.v1.EnrolmentService.PlanImport:output_type -> biomatch.v1.PlanImportResponse
-	48, // 108: biomatch.v1.EnrolmentService.ExamineFile:output_type -> biomatch.v1.ExamineFileResponse
-	50, // 109: biomatch.v1.EnrolmentService.CompareFiles:output_type -> biomatch.v1.CompareFilesResponse
-	91, // [91:110] is the sub-list for method output_type
-	72, // [72:91] is the sub-list for method input_type
-	72, // [72:72] is the sub-list for extension type_name
-	72, // [72:72] is the sub-list for extension extendee
-	0,  // [0:72] is the sub-list for field type_name
+	45, // 66: biomatch.v1.PlanImportResponse.measured_limit:type_name -> biomatch.v1.SearchLimit
+	63, // 67: biomatch.v1.PlanImportResponse.receipt:type_name -> biomatch.v1.Receipt
+	52, // 68: biomatch.v1.ExamineFileRequest.reference:type_name -> biomatch.v1.Probe
+	4,  // 69: biomatch.v1.ExamineFileResponse.known:type_name -> biomatch.v1.Encounter
+	3,  // 70: biomatch.v1.ExamineFileResponse.likeness:type_name -> biomatch.v1.Likeness
+	63, // 71: biomatch.v1.ExamineFileResponse.receipt:type_name -> biomatch.v1.Receipt
+	63, // 72: biomatch.v1.CompareFilesResponse.receipt:type_name -> biomatch.v1.Receipt
+	6,  // 73: biomatch.v1.EnrolmentService.Enrol:input_type -> biomatch.v1.EnrolRequest
+	8,  // 74: biomatch.v1.EnrolmentService.BulkEnrol:input_type -> biomatch.v1.BulkEnrolRequest
+	11, // 75: biomatch.v1.EnrolmentService.GetSubject:input_type -> biomatch.v1.GetSubjectRequest
+	13, // 76: biomatch.v1.EnrolmentService.GetImage:input_type -> biomatch.v1.GetImageRequest
+	15, // 77: biomatch.v1.EnrolmentService.DeleteEncounter:input_type -> biomatch.v1.DeleteEncounterRequest
+	17, // 78: biomatch.v1.EnrolmentService.DeleteSubject:input_type -> biomatch.v1.DeleteSubjectRequest
+	19, // 79: biomatch.v1.EnrolmentService.UpdateEncounter:input_type -> biomatch.v1.UpdateEncounterRequest
+	21, // 80: biomatch.v1.EnrolmentService.UpdateEncounterStatus:input_type -> biomatch.v1.UpdateEncounterStatusRequest
+	23, // 81: biomatch.v1.EnrolmentService.UpdateEncounterGalleries:input_type -> biomatch.v1.UpdateEncounterGalleriesRequest
+	25, // 82: biomatch.v1.EnrolmentService.MoveEncounter:input_type -> biomatch.v1.MoveEncounterRequest
+	27, // 83: biomatch.v1.EnrolmentService.MergeSubjects:input_type -> biomatch.v1.MergeSubjectsRequest
+	29, // 84: biomatch.v1.EnrolmentService.ListSubjects:input_type -> biomatch.v1.ListSubjectsRequest
+	32, // 85: biomatch.v1.EnrolmentService.CheckSubjects:input_type -> biomatch.v1.CheckSubjectsRequest
+	35, // 86: biomatch.v1.EnrolmentService.ReadTemplate:input_type -> biomatch.v1.ReadTemplateRequest
+	37, // 87: biomatch.v1.EnrolmentService.ListRenewals:input_type -> biomatch.v1.ListRenewalsRequest
+	41, // 88: biomatch.v1.EnrolmentService.FindErasures:input_type -> biomatch.v1.FindErasuresRequest
+	44, // 89: biomatch.v1.EnrolmentService.PlanImport:input_type -> biomatch.v1.PlanImportRequest
+	47, // 90: biomatch.v1.EnrolmentService.ExamineFile:input_type -> biomatch.v1.ExamineFileRequest
+	49, // 91: biomatch.v1.EnrolmentService.CompareFiles:input_type -> biomatch.v1.CompareFilesRequest
+	7,  // 92: biomatch.v1.EnrolmentService.Enrol:output_type -> biomatch.v1.EnrolResponse
+	10, // 93: biomatch.v1.EnrolmentService.BulkEnrol:output_type -> biomatch.v1.BulkEnrolResponse
+	12, // 94: biomatch.v1.EnrolmentService.GetSubject:output_type -> biomatch.v1.GetSubjectResponse
+	14, // 95: biomatch.v1.EnrolmentService.GetImage:output_type -> biomatch.v1.GetImageResponse
+	16, // 96: biomatch.v1.EnrolmentService.DeleteEncounter:output_type -> biomatch.v1.DeleteEncounterResponse
+	18, // 97: biomatch.v1.EnrolmentService.DeleteSubject:output_type -> biomatch.v1.DeleteSubjectResponse
+	20, // 98: biomatch.v1.EnrolmentService.UpdateEncounter:output_type -> biomatch.v1.UpdateEncounterResponse
+	22, // 99: biomatch.v1.EnrolmentService.UpdateEncounterStatus:output_type -> biomatch.v1.UpdateEncounterStatusResponse
+	24, // 100: biomatch.v1.EnrolmentService.UpdateEncounterGalleries:output_type -> biomatch.v1.UpdateEncounterGalleriesResponse
+	26, // 101: biomatch.v1.EnrolmentService.MoveEncounter:output_type -> biomatch.v1.MoveEncounterResponse
+	28, // 102: biomatch.v1.EnrolmentService.MergeSubjects:output_type -> biomatch.v1.MergeSubjectsResponse
+	31, // 103: biomatch.v1.EnrolmentService.ListSubjects:output_type -> biomatch.v1.ListSubjectsResponse
+	34, // 104: biomatch.v1.EnrolmentService.CheckSubjects:output_type -> biomatch.v1.CheckSubjectsResponse
+	36, // 105: biomatch.v1.EnrolmentService.ReadTemplate:output_type -> biomatch.v1.ReadTemplateResponse
+	39, // 106: biomatch.v1.EnrolmentService.ListRenewals:output_type -> biomatch.v1.ListRenewalsResponse
+	43, // 107: biomatch.v1.EnrolmentService.FindErasures:output_type -> biomatch.v1.FindErasuresResponse
+	46, // 108: biomatch.v1.EnrolmentService.PlanImport:output_type -> biomatch.v1.PlanImportResponse
+	48, // 109: biomatch.v1.EnrolmentService.ExamineFile:output_type -> biomatch.v1.ExamineFileResponse
+	50, // 110: biomatch.v1.EnrolmentService.CompareFiles:output_type -> biomatch.v1.CompareFilesResponse
+	92, // [92:111] is the sub-list for method output_type
+	73, // [73:92] is the sub-list for method input_type
+	73, // [73:73] is the sub-list for extension type_name
+	73, // [73:73] is the sub-list for extension extendee
+	0,  // [0:73] is the sub-list for field type_name
 }
 
 func init() { file_biomatch_v1_enrolment_service_proto_init() }

@@ -2985,6 +2985,8 @@ type SearchPoint struct {
 	Threshold float32 `protobuf:"fixed32,2,opt,name=threshold,proto3" json:"threshold,omitempty"`
 	// People for whom a search found somebody who is no suspect. Unset if the threshold is extrapolated.
 	Fpir *MeasuredShare `protobuf:"bytes,3,opt,name=fpir,proto3" json:"fpir,omitempty"`
+	// Unset since 2.1.0, because `fpir` leaves the suspects out.
+	FpirWithoutSuspects *MeasuredShare `protobuf:"bytes,4,opt,name=fpir_without_suspects,json=fpirWithoutSuspects,proto3" json:"fpir_without_suspects,omitempty"`
 	// People of whom a search missed the other encounters. Unset if too few have several.
 	Fnir          *MeasuredShare `protobuf:"bytes,5,opt,name=fnir,proto3" json:"fnir,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -3038,6 +3040,13 @@ func (x *SearchPoint) GetThreshold() float32 {
 func (x *SearchPoint) GetFpir() *MeasuredShare {
 	if x != nil {
 		return x.Fpir
+	}
+	return nil
+}
+
+func (x *SearchPoint) GetFpirWithoutSuspects() *MeasuredShare {
+	if x != nil {
+		return x.FpirWithoutSuspects
 	}
 	return nil
 }
@@ -3516,13 +3525,14 @@ const file_biomatch_v1_matching_service_proto_rawDesc = "" +
 	"\agallery\x18\x02 \x01(\tR\agallery\x12\x16\n" +
 	"\x06probes\x18\x03 \x01(\rR\x06probes\x12 \n" +
 	"\vmeasurement\x18\x04 \x01(\fR\vmeasurement\x12\x16\n" +
-	"\x06staged\x18\x05 \x01(\bR\x06staged\"\xc9\x01\n" +
+	"\x06staged\x18\x05 \x01(\bR\x06staged\"\xfc\x01\n" +
 	"\vSearchPoint\x12\x1f\n" +
 	"\vtarget_fpir\x18\x01 \x01(\x01R\n" +
 	"targetFpir\x12\x1c\n" +
 	"\tthreshold\x18\x02 \x01(\x02R\tthreshold\x12.\n" +
-	"\x04fpir\x18\x03 \x01(\v2\x1a.biomatch.v1.MeasuredShareR\x04fpir\x12.\n" +
-	"\x04fnir\x18\x05 \x01(\v2\x1a.biomatch.v1.MeasuredShareR\x04fnirJ\x04\b\x04\x10\x05R\x15fpir_without_suspects\"\xd1\x01\n" +
+	"\x04fpir\x18\x03 \x01(\v2\x1a.biomatch.v1.MeasuredShareR\x04fpir\x12N\n" +
+	"\x15fpir_without_suspects\x18\x04 \x01(\v2\x1a.biomatch.v1.MeasuredShareR\x13fpirWithoutSuspects\x12.\n" +
+	"\x04fnir\x18\x05 \x01(\v2\x1a.biomatch.v1.MeasuredShareR\x04fnir\"\xd1\x01\n" +
 	"\rThresholdPair\x12\x1d\n" +
 	"\n" +
 	"subject_id\x18\x01 \x01(\tR\tsubjectId\x12!\n" +
@@ -3770,37 +3780,38 @@ var file_biomatch_v1_matching_service_proto_depIdxs = []int32{
 	5,   // 87: biomatch.v1.OpenDuplicateCaseResponse.state:type_name -> biomatch.v1.PairState
 	45,  // 88: biomatch.v1.OpenDuplicateCaseResponse.receipt:type_name -> biomatch.v1.Receipt
 	49,  // 89: biomatch.v1.SearchPoint.fpir:type_name -> biomatch.v1.MeasuredShare
-	49,  // 90: biomatch.v1.SearchPoint.fnir:type_name -> biomatch.v1.MeasuredShare
-	25,  // 91: biomatch.v1.MeasureGalleryResponse.suspects:type_name -> biomatch.v1.DuplicatePair
-	32,  // 92: biomatch.v1.MeasureGalleryResponse.points:type_name -> biomatch.v1.SearchPoint
-	43,  // 93: biomatch.v1.MeasureGalleryResponse.times:type_name -> biomatch.v1.StageTimes
-	33,  // 94: biomatch.v1.MeasureGalleryResponse.threshold_pairs:type_name -> biomatch.v1.ThresholdPair
-	45,  // 95: biomatch.v1.MeasureGalleryResponse.receipt:type_name -> biomatch.v1.Receipt
-	8,   // 96: biomatch.v1.MatchingService.Verify:input_type -> biomatch.v1.VerifyRequest
-	10,  // 97: biomatch.v1.MatchingService.Compare:input_type -> biomatch.v1.CompareRequest
-	12,  // 98: biomatch.v1.MatchingService.VerifyDocument:input_type -> biomatch.v1.VerifyDocumentRequest
-	17,  // 99: biomatch.v1.MatchingService.Identify:input_type -> biomatch.v1.IdentifyRequest
-	20,  // 100: biomatch.v1.MatchingService.IdentifySubject:input_type -> biomatch.v1.IdentifySubjectRequest
-	22,  // 101: biomatch.v1.MatchingService.IdentifyEncounter:input_type -> biomatch.v1.IdentifyEncounterRequest
-	24,  // 102: biomatch.v1.MatchingService.FindDuplicates:input_type -> biomatch.v1.FindDuplicatesRequest
-	27,  // 103: biomatch.v1.MatchingService.RankDuplicates:input_type -> biomatch.v1.RankDuplicatesRequest
-	29,  // 104: biomatch.v1.MatchingService.OpenDuplicateCase:input_type -> biomatch.v1.OpenDuplicateCaseRequest
-	31,  // 105: biomatch.v1.MatchingService.MeasureGallery:input_type -> biomatch.v1.MeasureGalleryRequest
-	9,   // 106: biomatch.v1.MatchingService.Verify:output_type -> biomatch.v1.VerifyResponse
-	11,  // 107: biomatch.v1.MatchingService.Compare:output_type -> biomatch.v1.CompareResponse
-	15,  // 108: biomatch.v1.MatchingService.VerifyDocument:output_type -> biomatch.v1.VerifyDocumentResponse
-	19,  // 109: biomatch.v1.MatchingService.Identify:output_type -> biomatch.v1.IdentifyResponse
-	21,  // 110: biomatch.v1.MatchingService.IdentifySubject:output_type -> biomatch.v1.IdentifySubjectResponse
-	23,  // 111: biomatch.v1.MatchingService.IdentifyEncounter:output_type -> biomatch.v1.IdentifyEncounterResponse
-	26,  // 112: biomatch.v1.MatchingService.FindDuplicates:output_type -> biomatch.v1.FindDuplicatesResponse
-	28,  // 113: biomatch.v1.MatchingService.RankDuplicates:output_type -> biomatch.v1.RankDuplicatesResponse
-	30,  // 114: biomatch.v1.MatchingService.OpenDuplicateCase:output_type -> biomatch.v1.OpenDuplicateCaseResponse
-	34,  // 115: biomatch.v1.MatchingService.MeasureGallery:output_type -> biomatch.v1.MeasureGalleryResponse
-	106, // [106:116] is the sub-list for method output_type
-	96,  // [96:106] is the sub-list for method input_type
-	96,  // [96:96] is the sub-list for extension type_name
-	96,  // [96:96] is the sub-list for extension extendee
-	0,   // [0:96] is the sub-list for field type_name
+	49,  // 90: biomatch.v1.SearchPoint.fpir_without_suspects:type_name -> biomatch.v1.MeasuredShare
+	49,  // 91: biomatch.v1.SearchPoint.fnir:type_name -> biomatch.v1.MeasuredShare
+	25,  // 92: biomatch.v1.MeasureGalleryResponse.suspects:type_name -> biomatch.v1.DuplicatePair
+	32,  // 93: biomatch.v1.MeasureGalleryResponse.points:type_name -> biomatch.v1.SearchPoint
+	43,  // 94: biomatch.v1.MeasureGalleryResponse.times:type_name -> biomatch.v1.StageTimes
+	33,  // 95: biomatch.v1.MeasureGalleryResponse.threshold_pairs:type_name -> biomatch.v1.ThresholdPair
+	45,  // 96: biomatch.v1.MeasureGalleryResponse.receipt:type_name -> biomatch.v1.Receipt
+	8,   // 97: biomatch.v1.MatchingService.Verify:input_type -> biomatch.v1.VerifyRequest
+	10,  // 98: biomatch.v1.MatchingService.Compare:input_type -> biomatch.v1.CompareRequest
+	12,  // 99: biomatch.v1.MatchingService.VerifyDocument:input_type -> biomatch.v1.VerifyDocumentRequest
+	17,  // 100: biomatch.v1.MatchingService.Identify:input_type -> biomatch.v1.IdentifyRequest
+	20,  // 101: biomatch.v1.MatchingService.IdentifySubject:input_type -> biomatch.v1.IdentifySubjectRequest
+	22,  // 102: biomatch.v1.MatchingService.IdentifyEncounter:input_type -> biomatch.v1.IdentifyEncounterRequest
+	24,  // 103: biomatch.v1.MatchingService.FindDuplicates:input_type -> biomatch.v1.FindDuplicatesRequest
+	27,  // 104: biomatch.v1.MatchingService.RankDuplicates:input_type -> biomatch.v1.RankDuplicatesRequest
+	29,  // 105: biomatch.v1.MatchingService.OpenDuplicateCase:input_type -> biomatch.v1.OpenDuplicateCaseRequest
+	31,  // 106: biomatch.v1.MatchingService.MeasureGallery:input_type -> biomatch.v1.MeasureGalleryRequest
+	9,   // 107: biomatch.v1.MatchingService.Verify:output_type -> biomatch.v1.VerifyResponse
+	11,  // 108: biomatch.v1.MatchingService.Compare:output_type -> biomatch.v1.CompareResponse
+	15,  // 109: biomatch.v1.MatchingService.VerifyDocument:output_type -> biomatch.v1.VerifyDocumentResponse
+	19,  // 110: biomatch.v1.MatchingService.Identify:output_type -> biomatch.v1.IdentifyResponse
+	21,  // 111: biomatch.v1.MatchingService.IdentifySubject:output_type -> biomatch.v1.IdentifySubjectResponse
+	23,  // 112: biomatch.v1.MatchingService.IdentifyEncounter:output_type -> biomatch.v1.IdentifyEncounterResponse
+	26,  // 113: biomatch.v1.MatchingService.FindDuplicates:output_type -> biomatch.v1.FindDuplicatesResponse
+	28,  // 114: biomatch.v1.MatchingService.RankDuplicates:output_type -> biomatch.v1.RankDuplicatesResponse
+	30,  // 115: biomatch.v1.MatchingService.OpenDuplicateCase:output_type -> biomatch.v1.OpenDuplicateCaseResponse
+	34,  // 116: biomatch.v1.MatchingService.MeasureGallery:output_type -> biomatch.v1.MeasureGalleryResponse
+	107, // [107:117] is the sub-list for method output_type
+	97,  // [97:107] is the sub-list for method input_type
+	97,  // [97:97] is the sub-list for extension type_name
+	97,  // [97:97] is the sub-list for extension extendee
+	0,   // [0:97] is the sub-list for field type_name
 }
 
 func init() { file_biomatch_v1_matching_service_proto_init() }

@@ -1500,6 +1500,7 @@ class PlanImportResponse(_protobuf.Message):
     SEARCHES_FIELD_NUMBER: _t.ClassVar[int]
     KEEPS_IMAGES_FIELD_NUMBER: _t.ClassVar[int]
     PACK_LIMIT_FIELD_NUMBER: _t.ClassVar[int]
+    MEASURED_LIMIT_FIELD_NUMBER: _t.ClassVar[int]
     ID_PATTERN_FIELD_NUMBER: _t.ClassVar[int]
     ID_LETTER_CASE_FIELD_NUMBER: _t.ClassVar[int]
     ID_IGNORED_FIELD_NUMBER: _t.ClassVar[int]
@@ -1517,6 +1518,9 @@ class PlanImportResponse(_protobuf.Message):
     def pack_limit(self) -> SearchLimit:
         """The size at which enrolments are refused, because no measurement lets a purpose search more; unset for
         none."""
+    @property
+    def measured_limit(self) -> SearchLimit:
+        """Unset since 2.1.0, because the daemon measures a gallery as it grows."""
     id_pattern: str
     """The pattern of the gallery's IdRule. With the next two fields, it says which ids mean one subject."""
     id_letter_case: int
@@ -1536,14 +1540,15 @@ class PlanImportResponse(_protobuf.Message):
         searches: bool | None = ...,
         keeps_images: bool | None = ...,
         pack_limit: SearchLimit | _types.SearchLimitDict | None = ...,
+        measured_limit: SearchLimit | _types.SearchLimitDict | None = ...,
         id_pattern: str | None = ...,
         id_letter_case: int | None = ...,
         id_ignored: str | None = ...,
         supersedes: bool | None = ...,
         receipt: _common.Receipt | _types.ReceiptDict | None = ...,
     ) -> None: ...
-    def HasField(self, field_name: _t.Literal["pack_limit", "receipt"]) -> bool: ...
-    def ClearField(self, field_name: _t.Literal["examines", "references", "searches", "keeps_images", "pack_limit", "id_pattern", "id_letter_case", "id_ignored", "supersedes", "receipt"]) -> None: ...
+    def HasField(self, field_name: _t.Literal["pack_limit", "measured_limit", "receipt"]) -> bool: ...
+    def ClearField(self, field_name: _t.Literal["examines", "references", "searches", "keeps_images", "pack_limit", "measured_limit", "id_pattern", "id_letter_case", "id_ignored", "supersedes", "receipt"]) -> None: ...
 
 class ExamineFileRequest(_protobuf.Message):
     """Asks about one file of an import."""

@@ -1179,6 +1179,7 @@ class SearchPoint(_protobuf.Message):
     TARGET_FPIR_FIELD_NUMBER: _t.ClassVar[int]
     THRESHOLD_FIELD_NUMBER: _t.ClassVar[int]
     FPIR_FIELD_NUMBER: _t.ClassVar[int]
+    FPIR_WITHOUT_SUSPECTS_FIELD_NUMBER: _t.ClassVar[int]
     FNIR_FIELD_NUMBER: _t.ClassVar[int]
     target_fpir: float
     """The target. With a confidence of 95 % the true FPIR is no larger."""
@@ -1188,6 +1189,9 @@ class SearchPoint(_protobuf.Message):
     def fpir(self) -> _common.MeasuredShare:
         """People for whom a search found somebody who is no suspect. Unset if the threshold is extrapolated."""
     @property
+    def fpir_without_suspects(self) -> _common.MeasuredShare:
+        """Unset since 2.1.0, because `fpir` leaves the suspects out."""
+    @property
     def fnir(self) -> _common.MeasuredShare:
         """People of whom a search missed the other encounters. Unset if too few have several."""
     def __init__(
@@ -1196,10 +1200,11 @@ class SearchPoint(_protobuf.Message):
         target_fpir: float | None = ...,
         threshold: float | None = ...,
         fpir: _common.MeasuredShare | _types.MeasuredShareDict | None = ...,
+        fpir_without_suspects: _common.MeasuredShare | _types.MeasuredShareDict | None = ...,
         fnir: _common.MeasuredShare | _types.MeasuredShareDict | None = ...,
     ) -> None: ...
-    def HasField(self, field_name: _t.Literal["fpir", "fnir"]) -> bool: ...
-    def ClearField(self, field_name: _t.Literal["target_fpir", "threshold", "fpir", "fnir"]) -> None: ...
+    def HasField(self, field_name: _t.Literal["fpir", "fpir_without_suspects", "fnir"]) -> bool: ...
+    def ClearField(self, field_name: _t.Literal["target_fpir", "threshold", "fpir", "fpir_without_suspects", "fnir"]) -> None: ...
 
 class ThresholdPair(_protobuf.Message):
     """Two subjects whose likeness raises the thresholds of a measured gallery. They may be strangers, twins, or

@@ -1360,6 +1360,7 @@ SearchPointDict = _t.TypedDict("SearchPointDict", {
     "target_fpir": "float | None",
     "threshold": "float | None",
     "fpir": "_common.MeasuredShare | MeasuredShareDict | None",
+    "fpir_without_suspects": "_common.MeasuredShare | MeasuredShareDict | None",
     "fnir": "_common.MeasuredShare | MeasuredShareDict | None",
 }, total=False)
 
@@ -1757,6 +1758,7 @@ PlanImportResponseDict = _t.TypedDict("PlanImportResponseDict", {
     "searches": "bool | None",
     "keeps_images": "bool | None",
     "pack_limit": "_enrolment_service.SearchLimit | SearchLimitDict | None",
+    "measured_limit": "_enrolment_service.SearchLimit | SearchLimitDict | None",
     "id_pattern": "str | None",
     "id_letter_case": "int | None",
     "id_ignored": "str | None",

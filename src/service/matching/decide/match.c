@@ -126,12 +126,6 @@ void strictness_count_attempts(struct strictness *how, unsigned attempts)
 	how->attempts = attempts;
 }
 
-uint64_t strictness_room(const struct pack *pack, double fpir, unsigned frames)
-{
-	return (uint64_t)(log1p(-fpir) / log1p(-pack->calibration[pack->calibration_len - 1].fmr)) /
-	       frames;
-}
-
 int strictness_of_search(struct service_call *call, const struct gallery_info *galleries, size_t n,
 			 struct strictness *out)
 {

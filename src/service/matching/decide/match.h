@@ -5,6 +5,8 @@
 #ifndef SERVICE_DECIDE_MATCH_H
 #define SERVICE_DECIDE_MATCH_H
 
+#include <math.h>
+
 #include "biomatch/v1/common.pb-c.h"
 #include "service/core/call.h"
 
@@ -89,7 +91,11 @@ int strictness_of_named(struct service_call *call, const struct gallery_info *ga
  */
 void strictness_count_attempts(struct strictness *how, unsigned attempts);
 /* The most references that a pack's calibration supports at an FPIR, for a probe of frames. */
-uint64_t strictness_room(const struct pack *pack, double fpir, unsigned frames);
+static inline uint64_t strictness_room(const struct pack *pack, double fpir, unsigned frames)
+{
+	return (uint64_t)(log1p(-fpir) / log1p(-pack->calibration[pack->calibration_len - 1].fmr)) /
+	       frames;
+}
 
 /*
  * Where a score becomes a decision, for every RPC and model. The deduction is that of the pair's
