@@ -96,6 +96,7 @@ struct service {
 	struct camera_faults *stale_endpoints, *unjudged_cameras, *faulty_cameras;
 	struct travellers *travellers;
 	struct staging *staging;         /* NULL where there is no second model */
+	struct hurry *hurry;             /* a part of remeasure */
 	struct remeasure *remeasure;     /* only its job uses it */
 	_Atomic int64_t yielded_ns;      /* when the daemon last lost the lead; 0 for never */
 	struct audit_receipt checkpoint; /* that the step under way has made */

@@ -6,7 +6,7 @@
 #include "base/clock.h"
 #include "base/utc.h"
 #include "growth.h"
-#include "remeasure.h"
+#include "hurry.h"
 #include "service/core/times.h"
 
 /* What holds a rate in a gallery. */
@@ -152,7 +152,7 @@ static int calibration_of_gallery(struct service_call *call, const struct galler
 	}
 	if (!purpose->expected_only && shares <= growth_shares(purpose) &&
 	    growth_gains(&growth, purpose, shares))
-		return remeasure_refuse(call, gallery);
+		return hurry_refuse(call, gallery);
 	return call_failf(call, BM_ETARGET, NULL,
 			  "this search needs an FPIR of %.3g in gallery %s, which has too many "
 			  "references for the pack's calibration, and whose measurement would need "

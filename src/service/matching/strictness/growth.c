@@ -6,8 +6,8 @@
 #include <sys/param.h>
 
 #include "calibration.h"
+#include "hurry.h"
 #include "policy/galleries.h"
-#include "remeasure.h"
 
 #define GROWTH_MEMORY ((size_t)1 << 20)
 /* A gallery is measured at this share of a limit. */
@@ -196,7 +196,7 @@ static int growth_check_purpose(struct service_call *call, const struct growth *
 		if (references != growth_limit(growth, purpose, shares))
 			continue;
 		if (growth_gains(growth, purpose, shares))
-			return remeasure_refuse(call, growth->set);
+			return hurry_refuse(call, growth->set);
 		if (shares == purpose->max_frames && !may_outgrow)
 			return call_failf(call, BM_ETARGET, "gallery",
 					  "purpose %s can search at most %" PRIu64

@@ -4,6 +4,7 @@
 #include <sys/param.h>
 
 #include "base/clock.h"
+#include "hurry.h"
 #include "schedule.h"
 #include "store/gallery/changed.h"
 #include "store/gallery/models.h"
@@ -13,8 +14,6 @@
 #define REMEASURE_SLICE_NS (200 * CLOCK_NS_PER_MS)
 /* The job uses one part in this many of a processor. */
 #define REMEASURE_PACE 4
-/* It does not rest for this long after a call had to wait. */
-#define REMEASURE_HURRY_NS (5 * CLOCK_NS_PER_SEC)
 /* After a failed measurement, its gallery rests this many times as long as the searches took. */
 #define REMEASURE_BACK_OFF 100
 #define REMEASURE_MEMORY   ((size_t)1 << 20)
@@ -39,9 +38,7 @@ struct remeasure {
 	struct remeasure_run *run;                     /* NULL for none */
 	struct remeasure_fault faults[JOB_MAX_FAULTS]; /* by the set's number */
 	struct gallery_info place;                     /* the set that was looked at last */
-	/* Calls use these two. */
-	_Atomic int64_t hurry_until_ns;
-	_Atomic uint64_t progress; /* the run's set times 256, plus its progress in per cent */
+	struct hurry hurry;
 };
 
 /* The state of one step. */
@@ -61,7 +58,7 @@ static void remeasure_forget(struct remeasure *all)
 	arena_deinit(&all->run->arena);
 	bytes_discard(all->run, sizeof(*all->run));
 	all->run = NULL;
-	all->progress = 0;
+	all->hurry.progress = 0;
 }
 
 static bool remeasure_stops(void *ctx)
@@ -131,8 +128,8 @@ static int remeasure_search(struct remeasure *all, const struct remeasure_turn *
 		const uint64_t people = MAX(MIN(all->run->fresh.wanted, set->subjects), 1);
 
 		error = remeasure_pass(turn->service, all->run);
-		all->progress = (uint64_t)set->set << 8 |
-				MIN(100 * all->run->probing.strangers.n / people, 100);
+		all->hurry.progress = (uint64_t)set->set << 8 |
+				      MIN(100 * all->run->probing.strangers.n / people, 100);
 		if (clock_monotonic_ns() >= turn->until_ns)
 			break;
 	}
@@ -240,7 +237,7 @@ static int remeasure_step(struct job_step *step)
 				      .step = step,
 				      .policy = policy->policy,
 				      .until_ns = now_ns + REMEASURE_SLICE_NS,
-				      .hurries = now_ns < all->hurry_until_ns};
+				      .hurries = now_ns < all->hurry.until_ns};
 	const int error = remeasure_may_run(service) ? remeasure_visit_some(&turn) : 0;
 
 	if (!error && !turn.has_continued)
@@ -276,21 +273,14 @@ const struct job remeasure_job = {
 	.step = remeasure_step,
 };
 
-int remeasure_refuse(struct service_call *call, const struct gallery_info *set)
-{
-	struct remeasure *all = call->service->remeasure;
-	const uint64_t progress = all->progress;
-
-	all->hurry_until_ns = clock_monotonic_ns() + REMEASURE_HURRY_NS;
-	jobs_wake(call->service->jobs, &remeasure_job);
-	return call_failf(call, BM_EMEASURING, NULL, "gallery %s, %u %% done", set->name,
-			  progress >> 8 == set->set ? (unsigned)(progress & 0xff) : 0);
-}
-
 int remeasure_open(struct service *service)
 {
 	service->remeasure = calloc(1, sizeof(*service->remeasure));
-	return service->remeasure ? 0 : BM_ENOMEM;
+	if (!service->remeasure)
+		return BM_ENOMEM;
+	service->hurry = &service->remeasure->hurry;
+	service->hurry->job = &remeasure_job;
+	return 0;
 }
 
 void remeasure_close(struct service *service)

@@ -12,7 +12,5 @@ extern const struct job remeasure_job;
 
 int remeasure_open(struct service *service) BM_MUST_CHECK;
 void remeasure_close(struct service *service);
-/* Any thread: fails a call that has to wait for a set's measurement, and hurries the job. */
-int remeasure_refuse(struct service_call *call, const struct gallery_info *set);
 
 #endif
