@@ -38,6 +38,7 @@ from PIL import Image, ImageOps  # noqa: E402
 
 from guarded import send  # noqa: E402
 from messages import common, enrolment  # noqa: E402
+from refusals import word  # noqa: E402
 from served import POLICY, Served, picture, read  # noqa: E402
 
 PURPOSE = "  - {name: %s, legal_basis: test, classes: [lane], priority: lane, pictures: files, %s}\n"
@@ -129,6 +130,20 @@ class Cutting(Served):
         print("  broken rules:", dict(collections.Counter(
             check.DESCRIPTOR.fields_by_name["component"].enum_type.values_by_number[check.component].name.removeprefix("QUALITY_COMPONENT_")
             for _, answer in pairs for check in answer.report.checks if check.value < check.minimum)))
+
+    def test_groups(self) -> None:
+        """All of London, whose labels are the publishers'."""
+        with open(FACES + "/london/labels.csv", encoding="utf-8") as file:
+            rows = list(csv.DictReader(file))
+        groups = collections.defaultdict[str, list[str]](list)
+        for row in rows:
+            path, = Path(FACES, "london", row["person"]).glob("*_neutral.jpg")
+            answer = self.analyse(read(str(path)), cut=True)
+            causes = [one.DESCRIPTOR.fields_by_name["component"].enum_type.values_by_number[one.component].name for one in answer.report.checks if one.value < one.minimum]
+            for group in row["origin"], row["sex"]:
+                groups[group].append("" if answer.usable else ", ".join(causes) or word(answer))
+        for group, causes in groups.items():
+            print("%s: %d people; refused: %s" % (group, len(causes), dict(collections.Counter(filter(None, causes)))), flush=True)
 
     def test_measure(self) -> None:
         shown = []

@@ -21,7 +21,6 @@ const struct quality quality_portrait = {{
 	[QUALITY_ILLUMINATION_UNIFORMITY] = 70,
 	[QUALITY_POSE_YAW] = 97,  /* 10 degrees; of the 5 allowed the points cannot be sure */
 	[QUALITY_POSE_ROLL] = 98, /* 8 degrees */
-	[QUALITY_MOUTH_CLOSED] = 70,
 	[QUALITY_HEAD_SIZE] = 95,
 	[QUALITY_HEAD_POSITION] = 90,
 	[QUALITY_MARGIN_LEFT] = 100,

@@ -370,8 +370,8 @@ class HongKongTest(Revocable, Place):
         self.assertEqual(self.broken(answer.reference), [])
         self.assertIn(common.QUALITY_COMPONENT_BACKGROUND_UNIFORMITY, [c.component for c in answer.reference.checks])
         self.stops(kiosk.compares(ADA[0], photo))
-        # The same picture before the wall where it was taken; another one, tilted, with the mouth open.
-        for path, rules in ((FAY, {"BACKGROUND_UNIFORMITY"}), (ADA[0], {"POSE_ROLL", "MOUTH_CLOSED", "INTER_EYE_DISTANCE"})):
+        # The same picture before the wall where it was taken; another one, tilted and small.
+        for path, rules in ((FAY, {"BACKGROUND_UNIFORMITY"}), (ADA[0], {"POSE_ROLL", "INTER_EYE_DISTANCE"})):
             answer = kiosk.compares(anew(live), path)
             self.refers(answer, common.REASON_NOT_A_PORTRAIT)
             self.assertTrue(answer.reason_is_reference)

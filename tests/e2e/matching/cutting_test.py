@@ -104,6 +104,10 @@ class CuttingTest(Lanes):
                 self.assertEqual(self.enrol(picture(cut.portrait.data), purpose).outcome, CREATED)
         self.assertTrue(self.analyse(cut.portrait.data).usable, "a portrait has room for itself")
 
+    def test_no_neutral_portrait_breaks_a_rule(self):
+        numbers = sorted(name for name in os.listdir(os.path.join(DATA, "faces/london")) if name.isdigit())
+        self.assertEqual([number for number in numbers if not self.analyse(read(SITTER % (number, number))).usable], [])
+
     def test_hints_name_what_the_frame_lacks(self):
         photo = sitter()
         for kind, frame in {
