@@ -4016,7 +4016,8 @@ export interface EnrolResponse {
   times: StageTimes | null;
   /**
    * Encounters erased because this one replaces them: those of the subject with the same encounter_type, if the
-   * purpose has supersede. None under a legal hold.
+   * purpose has supersede. None under a legal hold. One that a case keeps for a review is only set aside until the
+   * case ends.
    */
   superseded: number;
   /** True if the picture is stored, encrypted, for as long as the encounter. */
@@ -4148,7 +4149,7 @@ export interface UpdateEncounterResponse {
   hint: Hint | null;
   /** True if the face is clearly not the one that the subject had, and was not refused for that. */
   faces_differ: boolean;
-  /** Encounters erased because a newer one of their type replaces them, if the purpose has supersede. */
+  /** Encounters that a newer one of their type replaces, as in EnrolResponse, if the purpose has supersede. */
   superseded: number;
   /** The case for an officer, as for Enrol; empty for none. */
   case_id: string;
@@ -4189,7 +4190,7 @@ export interface MoveEncounterResponse {
   encounters_left: number;
   /** True if the face is clearly not the one that the subject had, and was not refused for that. */
   faces_differ: boolean;
-  /** Encounters erased because a newer one of their type replaces them, if the purpose has supersede. */
+  /** Encounters that a newer one of their type replaces, as in EnrolResponse, if the purpose has supersede. */
   superseded: number;
   /** The entry that this call left in the audit log. */
   receipt: Receipt | null;
@@ -4201,7 +4202,7 @@ export interface MergeSubjectsResponse {
   encounters_moved: number;
   /** True if the face is clearly not the one that the subject had, and was not refused for that. */
   faces_differ: boolean;
-  /** Encounters erased because a newer one of their type replaces them, if the purpose has supersede. */
+  /** Encounters that a newer one of their type replaces, as in EnrolResponse, if the purpose has supersede. */
   superseded: number;
   /** The entry that this call left in the audit log. */
   receipt: Receipt | null;

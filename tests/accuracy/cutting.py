@@ -139,7 +139,8 @@ class Cutting(Served):
         for row in rows:
             path, = Path(FACES, "london", row["person"]).glob("*_neutral.jpg")
             answer = self.analyse(read(str(path)), cut=True)
-            causes = [one.DESCRIPTOR.fields_by_name["component"].enum_type.values_by_number[one.component].name for one in answer.report.checks if one.value < one.minimum]
+            causes = [one.DESCRIPTOR.fields_by_name["component"].enum_type.values_by_number[one.component].name
+                      for one in answer.report.checks if one.value < one.minimum]
             for group in row["origin"], row["sex"]:
                 groups[group].append("" if answer.usable else ", ".join(causes) or word(answer))
         for group, causes in groups.items():

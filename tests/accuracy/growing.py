@@ -6,7 +6,6 @@ Usage: growing.py BUILD_DIR FACES
 FACES has lfw_dev, with a folder for each person. Every answer is a daemon's. Draws are always the same.
 """
 import collections
-import itertools
 import json
 import os
 import sys

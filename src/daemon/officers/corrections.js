@@ -42,7 +42,7 @@ function chooseTarget(subject, mayBeNew) {
 
 /** @type {(answer: Answer<'MergeSubjects'>) => string} */
 const moveWarning = ({ facesDiffer, superseded }) => [facesDiffer ? t('The pictures of this record show different people.') : '',
-  superseded ? t('Older encounters that were replaced and erased: {0}.', superseded) : ''].join(' ').trim();
+  superseded ? t('Older encounters that were replaced: {0}.', superseded) : ''].join(' ').trim();
 
 /** @type {(error: unknown) => { done: string, warning: string, caseId?: string }} Accepts only a referral, whose text names its case. */
 function referred(error) {

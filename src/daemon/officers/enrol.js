@@ -96,7 +96,7 @@ function conclude(subjectId, answer, done) {
   if (!reason && answer.outcome !== 'ENROL_OUTCOME_REFER') {
     return { done, subjectId, warning: joined(renew && t('The picture is poor. Store a better one when you can.'), renew && hintText(answer),
       facesDiffer && t('The pictures of this record show different people.'),
-      superseded && t('Older encounters that were replaced and erased: {0}.', superseded)) };
+      superseded && t('Older encounters that were replaced: {0}.', superseded)) };
   }
   const why = reason === 'REASON_DUPLICATE' && !caseDecided ? t('The face may be enrolled under another id.').replace(/[.。]$/, '') : reasonText({ reason });
   const refusal = t('The picture for {0} was not stored: {1}.', subjectId, why.replace(/^./, (first) => first.toLowerCase()));

@@ -149,11 +149,16 @@ async function lift(referral) {
 /** @type {(referral: Referral) => Child} */
 export const liftButton = (referral) => (isSeniorTo(referral.rank) ? button('', () => lift(referral), t('Lift')) : '');
 
+/** @type {(found: Case) => Child[]} */
+const caseLines = (found) => [element('p', '', t('{0}: {1}', person(found), reasonText(found))),
+  ...found.state === DECIDED ? opinionLines(found) : [stateTag(found)], element('p', '', writeResult(found))];
+
 /** @type {(caseId: string) => Promise<void>} A registrar without officers' work has no History, and sees the one case. */
 async function showCase(caseId) {
   const { found = {} } = await ask(desk.registrar, 'GetCase', { caseId });
   const dialog = Object.assign(element('dialog', 'card'), { ariaLabel: t('Case {0}', caseId) });
-  dialog.append(element('h2', '', t('Case {0}', caseId)), historyTable([asCase(found)]), element('div', 'actions', button('', () => dialog.close(), t('Close'))));
+  dialog.append(element('h2', '', t('Case {0}', caseId)), ...caseLines(asCase(found)),
+    element('div', 'actions', button('', () => dialog.close(), t('Close'))));
   dialog.addEventListener('close', () => dialog.remove());
   document.body.append(dialog);
   dialog.showModal();

@@ -201,8 +201,7 @@ export const TEXTS = {
     ['{0} 的所有登記紀錄、個案及法律保留將轉移至 {1}，{0} 將不再存在。', '{0} 的所有登记记录、个案和法律保留将转移至 {1}，{0} 将不再存在。'],
   'The encounter was moved from {0} to {1}.': ['登記紀錄已由 {0} 轉移至 {1}。', '登记记录已从 {0} 转移至 {1}。'],
   '{0} was merged into {1}.': ['{0} 已併入 {1}。', '{0} 已并入 {1}。'],
-  'Older encounters that were replaced and erased: {0}.':
-    ['已被取代並刪除的較舊登記紀錄：{0} 項。', '已被取代并删除的较旧登记记录：{0} 条。'],
+  'Older encounters that were replaced: {0}.': ['已被取代的較舊登記紀錄：{0} 項。', '已被取代的较旧登记记录：{0} 条。'],
 
   'The faces differ.': ['人臉不符。', '人脸不符。'],
   'This person is referred to an officer.': ['此人須轉交人員處理。', '此人须转交人工处理。'],

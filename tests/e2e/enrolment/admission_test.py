@@ -5,7 +5,7 @@ import time
 import unittest
 
 import support  # noqa: F401
-from casework import FAY, GWEN
+from casework import FAY, GWEN, Officer
 from refusals import PURPOSE, Refusals, word
 from served import read
 
@@ -93,7 +93,8 @@ class AdmissionTest(Refusals):
         self.assertEqual([one.subject_id for one in missed.candidates], ["id"])
         self.expect("EARLIER_FINDING", "MergeSubjects", "registrar", subject_id="second", target_subject_id="away")
         self.applied(answer, officers=TWO, state="DROPPED")
-        self.assertEqual(self.applied(missed, "DIFFERENT", TWO, "DROPPED").cause, "DUPLICATE")
+        verdicts = [Officer(self.office, name, 3).settle(missed.case_id, "CASE_FINDING_DIFFERENT") for name in TWO]  # the id is barred by now
+        self.assertEqual((word(verdicts[-1].write), verdicts[-1].write.cause), ("DROPPED", "DUPLICATE"))
         # The bar outlasts the cases, which are erased with their candidate.
         self.expect("DONE", "DeleteSubject", "registrar")
         self.assertEqual(self.enrol("DUPLICATE", self.stranger, "import", subject_id="second").case_id, "")

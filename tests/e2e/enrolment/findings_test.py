@@ -69,7 +69,7 @@ class FindingsTest(Refusals):
         case = self.renew()
         self.assertEqual(self.review(case, "SAME", "Wong", 1), "CASE_SAME_OFFICER")
         self.assertEqual(self.review(case, "SAME"), "DONE")
-        self.verify("EARLIER_FINDING", self.holder, subject_id="new")
+        self.verify("NO_REFERENCE", self.holder, subject_id="new")
         self.verify("MATCH", self.holder)
         self.assertEqual(self.review(case, "NEW_DOCUMENT", "Lam"), "DONE")
         self.verify("MATCH", self.holder, subject_id="new")
@@ -106,7 +106,7 @@ class FindingsTest(Refusals):
             self.verify("NO_MATCH", self.holder, gallery=gallery)
         entries = map(audit.AuditEntry.FromString, self.call("ExportAudit", "office", at=self.office).entries)
         self.assertEqual([(one.officer, one.outcome) for one in entries if one.operation.endswith("/UpdateEncounterStatus") and one.case_id == decided.case_id],
-                         [("Wong", "INACTIVE"), ("Wong", "INACTIVE"), ("Ho", "ACTIVE"), ("Ho", "INACTIVE"), ("Ho", "ACTIVE")])
+                         [("Wong", "INACTIVE"), ("Wong", "INACTIVE"), ("Ho", "ACTIVE"), ("Ho", "ACTIVE"), ("Ho", "INACTIVE")])
 
     def test_the_holder_keeps_a_right_picture_and_is_searched_for(self) -> None:
         self.put(self.holder)

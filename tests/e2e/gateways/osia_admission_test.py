@@ -81,7 +81,8 @@ class VerdictTest(Admission):
         self.assertTrue(self.verify("fay", GWEN).json["decision"])
         self.assertEqual(told(update()), (200, None, None))
         self.settle(self.create("fay", self.ada[0], at="2"), DIFFERENT)
-        self.assertEqual((told(self.create("fay", self.ada[0], at="2")), self.has("fay")), ((400, "FACES_DIFFER", None), {"1": ["people"]}))
+        self.assertEqual(told(self.create("fay", self.ada[0], at="2")), (400, "FACES_DIFFER", None))
+        self.assertRegex(" ".join(sorted(self.has("fay"))), r"^1 former-\w+$")
         for path in "persons/fay", "persons/fay/encounters/1":
             self.assertEqual(told(self.ask("DELETE", path)), (403, "CASE_RANK", None))
 

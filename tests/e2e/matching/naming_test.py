@@ -49,7 +49,7 @@ class Naming(Lanes):
 
 class LinkedTest(Naming):
     policy = (Naming.policy + PURPOSE % ("counter", SEARCH.replace("walk, expect", "enrol, duplicates")
-                                          + ", cases: {open: [duplicate], second_officer: [], keep: 1h}")
+                                         + ", cases: {open: [duplicate], second_officer: [], keep: 1h}")
               + "galleries:\n  people: {standing: all, new_documents: true}\n")
 
     def walked(self):

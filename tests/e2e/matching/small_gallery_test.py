@@ -16,7 +16,8 @@ from messages import common
 from refusals import word
 from served import PEOPLE, picture, read
 
-POINTS = {float(fmr): float(score) for fmr, score in re.findall(r"{fmr: (\S+), score: (\S+?)}", read(PACK + "/manifest.yaml").decode().split("\ncalibration:")[1].split("band_")[0])}
+CALIBRATION = read(PACK + "/manifest.yaml").decode().split("\ncalibration:")[1].split("band_")[0]
+POINTS = {float(fmr): float(score) for fmr, score in re.findall(r"{fmr: (\S+), score: (\S+?)}", CALIBRATION)}
 LAST = POINTS[2e-6]
 BETWEEN = LAST - 0.015
 MISSED = 'biomatch_gallery_missed_doubles{gallery="people"}'

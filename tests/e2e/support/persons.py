@@ -12,7 +12,7 @@ DESK = """  - {name: %s, legal_basis: test, classes: [admin], galleries: ["*"], 
      max_candidates: 2, operations: [verify, identify, enrol, update, read, list, delete, extract, hold, cases%s],
      pictures: files, identify_for: duplicates, officers: stated, %s}
 """
-CASES = "cases: {open: [duplicate], second_officer: [], keep: 1d, keep_image: true}"
+CASES = "cases: {open: [duplicate], keep: 1d, keep_image: true}"
 STANDBY = "  - {name: standby, legal_basis: test, classes: [standby], operations: [follow], priority: bulk}\n"
 RECORDS_POLICY = POLICY + STANDBY + DESK % ("desk", 0.0001, ", expect", CASES) + DESK % ("arrival", 0.0001, "", "supersede: true")
 METHODS = methods()

@@ -349,6 +349,9 @@ class Writer(ReleasedPlace):
             officer: Answer = {"purpose": "work", "case_id": case, "officer": "chan", "rank": 1}
             self.write_call("Case", "ClaimCase", "admin", request_id="claim-" + name, **officer)
         self.write_call("Case", "DecideCase", "admin", request_id="decide", finding="CASE_FINDING_DIFFERENT", note="a scar", **officer)
+        officer["officer"] = "wong"
+        self.write_call("Case", "ClaimCase", "admin", request_id="claim-second", **officer)
+        self.write_call("Case", "DecideCase", "admin", request_id="agree", finding="CASE_FINDING_DIFFERENT", note="a scar", **officer)
 
     def write_all(self, archive: str) -> None:
         self.receipts = []

@@ -664,7 +664,8 @@ type EnrolResponse struct {
 	// Where the time went.
 	Times *StageTimes `protobuf:"bytes,7,opt,name=times,proto3" json:"times,omitempty"`
 	// Encounters erased because this one replaces them: those of the subject with the same
-	// encounter_type, if the purpose has supersede. None under a legal hold.
+	// encounter_type, if the purpose has supersede. None under a legal hold. One that a case keeps for a review is
+	// only set aside until the case ends.
 	Superseded uint32 `protobuf:"varint,8,opt,name=superseded,proto3" json:"superseded,omitempty"`
 	// True if the picture is stored, encrypted, for as long as the encounter.
 	ImageKept bool `protobuf:"varint,9,opt,name=image_kept,json=imageKept,proto3" json:"image_kept,omitempty"`
@@ -1969,7 +1970,7 @@ type UpdateEncounterResponse struct {
 	Hint *Hint `protobuf:"bytes,5,opt,name=hint,proto3" json:"hint,omitempty"`
 	// True if the face is clearly not the one that the subject had, and was not refused for that.
 	FacesDiffer bool `protobuf:"varint,6,opt,name=faces_differ,json=facesDiffer,proto3" json:"faces_differ,omitempty"`
-	// Encounters erased because a newer one of their type replaces them, if the purpose has supersede.
+	// Encounters that a newer one of their type replaces, as in EnrolResponse, if the purpose has supersede.
 	Superseded uint32 `protobuf:"varint,7,opt,name=superseded,proto3" json:"superseded,omitempty"`
 	// The case for an officer, as for Enrol; empty for none.
 	CaseId string `protobuf:"bytes,8,opt,name=case_id,json=caseId,proto3" json:"case_id,omitempty"`
@@ -2525,7 +2526,7 @@ type MoveEncounterResponse struct {
 	EncountersLeft uint32 `protobuf:"varint,1,opt,name=encounters_left,json=encountersLeft,proto3" json:"encounters_left,omitempty"`
 	// True if the face is clearly not the one that the subject had, and was not refused for that.
 	FacesDiffer bool `protobuf:"varint,10,opt,name=faces_differ,json=facesDiffer,proto3" json:"faces_differ,omitempty"`
-	// Encounters erased because a newer one of their type replaces them, if the purpose has supersede.
+	// Encounters that a newer one of their type replaces, as in EnrolResponse, if the purpose has supersede.
 	Superseded uint32 `protobuf:"varint,11,opt,name=superseded,proto3" json:"superseded,omitempty"`
 	// The entry that this call left in the audit log.
 	Receipt       *Receipt `protobuf:"bytes,15,opt,name=receipt,proto3" json:"receipt,omitempty"`
@@ -2689,7 +2690,7 @@ type MergeSubjectsResponse struct {
 	EncountersMoved uint32 `protobuf:"varint,1,opt,name=encounters_moved,json=encountersMoved,proto3" json:"encounters_moved,omitempty"`
 	// True if the face is clearly not the one that the subject had, and was not refused for that.
 	FacesDiffer bool `protobuf:"varint,10,opt,name=faces_differ,json=facesDiffer,proto3" json:"faces_differ,omitempty"`
-	// Encounters erased because a newer one of their type replaces them, if the purpose has supersede.
+	// Encounters that a newer one of their type replaces, as in EnrolResponse, if the purpose has supersede.
 	Superseded uint32 `protobuf:"varint,11,opt,name=superseded,proto3" json:"superseded,omitempty"`
 	// The entry that this call left in the audit log.
 	Receipt       *Receipt `protobuf:"bytes,15,opt,name=receipt,proto3" json:"receipt,omitempty"`

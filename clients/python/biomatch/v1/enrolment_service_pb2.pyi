@@ -284,7 +284,8 @@ class EnrolResponse(_protobuf.Message):
         """Where the time went."""
     superseded: int
     """Encounters erased because this one replaces them: those of the subject with the same encounter_type, if
-    the purpose has supersede. None under a legal hold."""
+    the purpose has supersede. None under a legal hold. One that a case keeps for a review is only set aside
+    until the case ends."""
     image_kept: bool
     """True if the picture is stored, encrypted, for as long as the encounter."""
     case_id: str
@@ -773,7 +774,7 @@ class UpdateEncounterResponse(_protobuf.Message):
     faces_differ: bool
     """True if the face is clearly not the one that the subject had, and was not refused for that."""
     superseded: int
-    """Encounters erased because a newer one of their type replaces them, if the purpose has supersede."""
+    """Encounters that a newer one of their type replaces, as in EnrolResponse, if the purpose has supersede."""
     case_id: str
     """The case for an officer, as for Enrol; empty for none."""
     renew: bool
@@ -971,7 +972,7 @@ class MoveEncounterResponse(_protobuf.Message):
     faces_differ: bool
     """True if the face is clearly not the one that the subject had, and was not refused for that."""
     superseded: int
-    """Encounters erased because a newer one of their type replaces them, if the purpose has supersede."""
+    """Encounters that a newer one of their type replaces, as in EnrolResponse, if the purpose has supersede."""
     @property
     def receipt(self) -> _common.Receipt:
         """The entry that this call left in the audit log."""
@@ -1030,7 +1031,7 @@ class MergeSubjectsResponse(_protobuf.Message):
     faces_differ: bool
     """True if the face is clearly not the one that the subject had, and was not refused for that."""
     superseded: int
-    """Encounters erased because a newer one of their type replaces them, if the purpose has supersede."""
+    """Encounters that a newer one of their type replaces, as in EnrolResponse, if the purpose has supersede."""
     @property
     def receipt(self) -> _common.Receipt:
         """The entry that this call left in the audit log."""

@@ -67,7 +67,7 @@ static bool newest_has_type(const struct gallery_encounter *all, size_t n, const
 }
 
 int newest_keep(struct service_call *call, struct db_txn *txn, const char *subject,
-		const struct gallery_encounter *come, size_t n, uint32_t *erased)
+		const struct gallery_encounter *come, size_t n, uint32_t *replaced)
 {
 	struct gallery_change change = {.kind = GALLERY_DELETE_ENCOUNTER,
 					.gallery = call->request.galleries[0],
@@ -76,9 +76,10 @@ int newest_keep(struct service_call *call, struct db_txn *txn, const char *subje
 	struct history *cases = call->admission->targets->history;
 	struct gallery_outcome left;
 	struct gallery_faces has;
+	uint32_t retired = 0;
 	int error;
 
-	*erased = 0;
+	*replaced = 0;
 	if (!call->admission->targets->rules.supersede)
 		return 0;
 	error = further_load(call, txn, change.gallery, subject, &has);
@@ -98,12 +99,14 @@ int newest_keep(struct service_call *call, struct db_txn *txn, const char *subje
 			continue;
 		if (kept_ms) {
 			error = former_retire(call, txn, &has, one, kept_ms);
+			retired += !one->inactive;
 			continue;
 		}
 		strcpy(change.encounter.id, one->id);
 		error = gallery_apply(call->service->options.store, txn, &change, &left);
-		++*erased;
+		++*replaced;
 	}
-	call->outcome.erased = *erased;
+	call->outcome.erased = *replaced;
+	*replaced += retired;
 	return error;
 }

@@ -17,9 +17,10 @@ int newest_check(const struct service_call *call, const struct gallery_faces *ha
 		 const struct gallery_encounter *coming) BM_MUST_CHECK;
 /*
  * After encounters have come to a subject of the call's gallery: erases all but the newest of each
- * of their types, and counts them in *erased and in the call's outcome. former.h has the exception.
+ * of their types, or retires them (former.h). *replaced counts both, and the call's outcome the
+ * erased ones.
  */
 int newest_keep(struct service_call *call, struct db_txn *txn, const char *subject,
-		const struct gallery_encounter *come, size_t n, uint32_t *erased) BM_MUST_CHECK;
+		const struct gallery_encounter *come, size_t n, uint32_t *replaced) BM_MUST_CHECK;
 
 #endif
