@@ -97,7 +97,7 @@ static void test_rehearsals_set_every_field(void **state)
 		{"raw probe_template reference_template nearest quality pose ofiq box faces_used "
 		 "elapsed_ms replaces Candidate.model country remarks",
 		 "it is measured on a picture or a chip, and a rehearsal reads none", 0},
-		{"superseded image_kept image_added faces_differ not_stored",
+		{"superseded image_kept image_added faces_differ not_stored case_decided",
 		 "it reports a write, and a rehearsal stores nothing", 0},
 		{"reason_is_reference reason_is_capture EnrolResponse.capture",
 		 "a script does not say which picture its reason is about", 0},
@@ -127,7 +127,8 @@ static void test_rehearsals_set_every_field(void **state)
 static void test_an_unstored_answer_is_repeated_whole(void **state)
 {
 	struct fields_exemption dropped[] = {
-		{"encounter_id candidates case_id superseded image_kept image_added faces_differ "
+		{"encounter_id candidates case_id case_decided superseded image_kept image_added "
+		 "faces_differ "
 		 "EnrolResponse.renew",
 		 "nothing was stored or searched, and no case was opened", 0},
 		{"capture reason_is_capture", "can_resend needs a document in place of a capture",

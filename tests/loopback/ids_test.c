@@ -16,7 +16,7 @@ static struct fields_exemption normalised[] = {
 /* A row here comes before the names above. */
 static struct fields_exemption others[] = {
 	{"GetCasePictureRequest.subject_id CandidateFinding.subject_id DuplicatePair.subject_id "
-	 "Candidate.subject_id",
+	 "Candidate.subject_id barred_id",
 	 "subject ids for which the RPC calls ids_respell; see the tests below", 0},
 	{"ImportRow.subject_id", "a subject id that FindErasures looks up in all of its spellings",
 	 0},

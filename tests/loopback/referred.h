@@ -18,19 +18,20 @@
 #define REFERRED_CALL(l, service, method, request)                                                 \
 	WIRE_AS(WIRE_RESPONSE_##method, referred_call(l, WIRE_CALL(service, method, request)))
 
-static const char referred_purpose[] = "  - name: desk\n"
-				       "    legal_basis: test\n"
-				       "    classes: [admin]\n"
-				       "    operations: [enrol, read, duplicates, cases]\n"
-				       "    pictures: files\n"
-				       "    galleries: [people]\n"
-				       "    target_fpir: 0.1\n"
-				       "    gallery_size: 100\n"
-				       "    max_candidates: 5\n"
-				       "    officers: stated\n"
-				       "    pictures_on_file: true\n"
-				       "    cases: {open: [duplicate], keep: 30d}\n"
-				       "    priority: bulk\n";
+static const char referred_purpose[] =
+	"  - name: desk\n"
+	"    legal_basis: test\n"
+	"    classes: [admin]\n"
+	"    operations: [enrol, read, duplicates, cases]\n"
+	"    pictures: files\n"
+	"    galleries: [people]\n"
+	"    target_fpir: 0.1\n"
+	"    gallery_size: 100\n"
+	"    max_candidates: 5\n"
+	"    officers: stated\n"
+	"    pictures_on_file: true\n"
+	"    cases: {open: [duplicate], second_officer: [], keep: 30d}\n"
+	"    priority: bulk\n";
 
 static struct arena referred_arena;
 static char referred_reason[64]; /* of the last call; empty if it has succeeded */

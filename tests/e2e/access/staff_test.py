@@ -106,9 +106,10 @@ class StaffIdTest(Staff):
         self.assertEqual(card("Admin.ExportSubject", **self.export), "APPROVAL_OWN")
 
     def test_two_cas_may_use_one_serial_number(self):
-        self.cert("ca", self.path("pki/second"))
+        run("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj", "/CN=Second CA",
+            "-keyout", self.path("pki/second.key"), "-out", self.path("pki/second.pem"))
         self.write("pki/both.pem", (read(self.path("pki/ca.pem")) + read(self.path("pki/second.pem"))).decode())
-        self.restart("client_ca: pki/ca.pem", "client_ca: pki/both.pem")
+        self.restart("server:\n", "server:\n  client_ca: pki/both.pem\n")
         one, other = Desk(self, self.daemon.port), Desk(self, self.daemon.port)
         one.client = self.card("one", 4097, "/title=2/CN=Chan", "URI:biomatch://example/test/admin/2")
         other.client = self.card("other", 4097, "/title=2/CN=Wong", "URI:biomatch://example/test/admin/3", "pki/second")

@@ -68,7 +68,7 @@ class Writes(Served):
     def test_suspicions_and_bars(self) -> None:
         encounter = re.findall(r"encounter +(\S+)", self.cli(0, "enrol", "people", "ada", ADA))[0]
         case = case_in(self.cli(3, "enrol", "people", "alias", HER_DOCUMENT))
-        self.assertRegex(self.decide(case, "same"), "ENROL DROPPED\nbarred until")
+        self.assertRegex(self.decide(case, "same"), "ENROL DROPPED\nbarred +alias\nbarred until")
         self.assertIn("ENROL DROPPED", self.cli(0, "cases", "wait", case))
         self.cli(1, "cases", "wait", case, "--stored")
         released = r"^people\talias\t\S+\tDUPLICATE\t" + case

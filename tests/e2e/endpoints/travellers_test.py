@@ -80,7 +80,7 @@ class TravellersTest(Lanes):
         ("counter", "counter", "lane", "verify, verify_document, enrol", ATTENDED + PEOPLE + COMPARES),
         ("kiosk", "kiosk", "kiosk", "compare, identify, enrol", FILES + PEOPLE + COMPARES + ", " + SEARCHES + ", identify_for: duplicates"),
         ("single", "single", "kiosk", "compare, verify_document, enrol", PEOPLE + COMPARES + ", " + SEARCHES
-         + ", pictures: unattended, pad: off, duplicate_check: new_subjects, cases: {open: [duplicate], keep: 1h}"),
+         + ", pictures: unattended, pad: off, duplicate_check: new_subjects, cases: {open: [duplicate], second_officer: [], keep: 1h}"),
         ("booth", "booth", "kiosk", "compare", FILES + COMPARES),
         ("portraits", "portraits", "kiosk", "compare", ATTENDED + COMPARES + ", portrait: true"),
         ("corridor", "corridor", "lane", "walk", FILES + PEOPLE + SEARCHES + ", max_frames: 3, decide_within: 10m"),
@@ -302,11 +302,11 @@ class TravellersTest(Lanes):
 
     def test_files(self):
         self.plant()
-        self.assertRegex(self.report(), r"site +hall +3 +33\.3 % +66\.6 % +NO_REFERENCE 1\n")
+        self.assertRegex(self.report(), r"site +hall +3 +33\.3 % +66\.7 % +NO_REFERENCE 1\n")
         with open(self.path("travellers-%s.csv" % MONTH), encoding="utf-8", newline="") as file:
             rows = [(row["name"], row["result"], row["travellers"], row["share"]) for row in csv.DictReader(file) if row["by"] == "site"]
         self.assertEqual(rows, [("hall", result, "1", "0.333333") for result in ("FIRST_TRY", "LATER_TRY", "NO_REFERENCE")])
-        self.assertIn("<td>hall<td class=n>3<td class=n>33.3 %<td class=n>66.6 %", read(self.path("report-%s.html" % MONTH)).decode())
+        self.assertIn("<td>hall<td class=n>3<td class=n>33.3 %<td class=n>66.7 %", read(self.path("report-%s.html" % MONTH)).decode())
         # A script may know only the three other files.
         for ending in ("json", "csv", "html"):
             os.remove(self.path("report-%s.%s" % (MONTH, ending)))

@@ -19,8 +19,7 @@ GALLERIES = ("galleries:\n  people: {standing: all, reserve_ids: 1d, target_fmr:
              " new_documents: true}\n")
 LASTING = (POLICY.replace("purposes:\n", GALLERIES + "purposes:\n") + STANDBY
            + PURPOSE % ("desk", SEARCH + "operations: [verify, enrol, update, read, delete, hold, cases, admin], pictures: files, officers: stated,"
-                        " office_of_one: true,"
-                        " cases: {open: [duplicate, faces_differ], keep: 1d, keep_image: true}")
+                        " cases: {open: [refer, duplicate, faces_differ], second_officer: [refer], keep: 1d, keep_image: true}")
            + PURPOSE % ("kiosk", SEARCH + "operations: [compare, enrol], pictures: unattended, pad: off")
            + PURPOSE % ("fresh", "operations: [verify], pictures: attended")
            + PURPOSE % ("border", "operations: [verify], pictures: files, attempts: {limit: 3, window: 1h},"

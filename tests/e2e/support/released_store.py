@@ -101,7 +101,7 @@ LANES_POLICY = """  - name: carrier
     gallery_size: 500
     max_candidates: 5
     renewals: true
-    cases: {open: [duplicate], keep: 365d, within: 7d, keep_image: true}
+    cases: {open: [duplicate], second_officer: [], keep: 365d, within: 7d, keep_image: true}
     priority: lane
   - name: standby
     legal_basis: test
@@ -349,9 +349,6 @@ class Writer(ReleasedPlace):
             officer: Answer = {"purpose": "work", "case_id": case, "officer": "chan", "rank": 1}
             self.write_call("Case", "ClaimCase", "admin", request_id="claim-" + name, **officer)
         self.write_call("Case", "DecideCase", "admin", request_id="decide", finding="CASE_FINDING_DIFFERENT", note="a scar", **officer)
-        officer["officer"] = "wong"
-        self.write_call("Case", "ClaimCase", "admin", request_id="claim-second", **officer)
-        self.write_call("Case", "DecideCase", "admin", request_id="agree", finding="CASE_FINDING_DIFFERENT", note="a scar", **officer)
 
     def write_all(self, archive: str) -> None:
         self.receipts = []
