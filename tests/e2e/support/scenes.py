@@ -13,7 +13,7 @@ from casework import Officer
 from daemons import Site, follow
 from examples import ADA, RECEIPT, STRANGER, Cutter, made
 from harness import BUILD, FETCHED, ROOT, WAIT, own_port, wait_for
-from messages import common, health, matching
+from messages import common, enrolment, health, matching
 from served import GROUP, PEOPLE, Client, picture, read
 from shots import decoded, encoded, stamped
 
@@ -159,7 +159,7 @@ class Scenes:
 
     def encounters(self, subject):
         answer = self.leader.desk("Enrolment.GetSubject", purpose="administration", gallery="arrivals", subject_id=subject)
-        return [] if answer == "NO_REFERENCE" else [encounter.encounter_id for encounter in answer.encounters]
+        return [] if answer == "NO_REFERENCE" else [one.encounter_id for one in answer.encounters if one.status != enrolment.ENCOUNTER_STATUS_INACTIVE]
 
     def decide(self, subject, reason, finding):
         officer = Officer(Client(self, self.leader.port, "officer", patient=True), "", 0, "casework")
